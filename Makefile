@@ -72,7 +72,7 @@ endif
 
 # srcdir is where this file is, also when make is called from another directory (PGXS
 # sets it below).
-OBJS = $(filter-out src/core/px_crc32c.o,$(patsubst $(srcdir)/%.c,%.o,$(sort $(wildcard $(srcdir)/src/*.c $(srcdir)/src/*/*.c))))
+OBJS = $(filter-out src/core/px_crc32c.o,$(patsubst $(srcdir)/%.c,%.o,$(sort $(wildcard $(srcdir)/src/*.c $(srcdir)/src/*/*.c $(srcdir)/src/ddl/*/*.c))))
 DATA_built = $(EXTENSION_SCRIPTS)
 PGFILEDESC = "paxos_ext - consensus-backed tables"
 
@@ -175,7 +175,7 @@ ifeq ($(strip $(OBJS)),)
 $(error no C files in $(srcdir)/src)
 endif
 
-$(OBJS): $(wildcard $(srcdir)/src/*/*.h) src/built_for
+$(OBJS): $(wildcard $(srcdir)/src/*/*.h $(srcdir)/src/ddl/*/*.h) src/built_for
 
 # Objects are made for one server and its options: with another PG_CONFIG or COPT they are
 # made anew.

@@ -24,14 +24,14 @@
 #include "acceptor/accept_message.h"
 #include "acceptor/caller.h"
 #include "acceptor/direct_call.h"
-#include "acceptor/staleness.h"
 #include "acceptor/lock.h"
 #include "acceptor/log.h"
 #include "acceptor/transition.h"
 #include "acceptor/vote.h"
 #include "base/alarm.h"
-#include "base/shmem.h"
 #include "base/idle_node.h"
+#include "base/shmem.h"
+#include "reads/staleness.h"
 #include "session/wait_state.h"
 
 PG_FUNCTION_INFO_V1(paxos_sql_accept_slots);

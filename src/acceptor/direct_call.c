@@ -8,7 +8,7 @@
  * COPY BOTH, which it does not allow in a pipeline.
  *
  * So a backend that has run the call in the ordinary way stays here when it has said "ready for query" (through the table
- * of functions that hooks/connection_lock.c replaces, too).  It reads the next calls itself, and answers with the bytes that
+ * of functions that leases/connection_lock.c replaces, too).  It reads the next calls itself, and answers with the bytes that
  * PostgreSQL would send.  Nothing that has been read can be given back, and only one byte can be looked at.  So the
  * proposer marks these calls with a Flush in front, which means nothing to a server that does not look for it:
  *

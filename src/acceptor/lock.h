@@ -14,7 +14,7 @@
 #define PAXOS_LOCK_FORMING 2   /* admin/form.c, session-long */
 #define PAXOS_LOCK_CONFIGURE 3 /* admin/leader_side.c, one change at a time */
 
-/* The same for rows, each by its key (writeset/row_queue.c). */
+/* The same for rows, each by its key (row_locks/queue.c). */
 #define PAXOS_LOCK_ROW 0x5059
 
 /*

@@ -21,7 +21,6 @@
 #include "acceptor/accept.h"
 #include "acceptor/caller.h"
 #include "acceptor/forward.h"
-#include "acceptor/staleness.h"
 #include "acceptor/lock.h"
 #include "acceptor/log.h"
 #include "acceptor/memory.h"
@@ -29,6 +28,7 @@
 #include "base/alarm.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "reads/staleness.h"
 #include "session/wait_state.h"
 
 PG_FUNCTION_INFO_V1(paxos_sql_prepare);

@@ -24,12 +24,12 @@
 #include "utils/lsyscache.h"
 #include "utils/timestamp.h"
 
-#include "acceptor/staleness.h"
 #include "acceptor/log.h"
 #include "base/compat.h"
 #include "base/confidential.h"
 #include "base/require.h"
 #include "base/shmem.h"
+#include "reads/staleness.h"
 #include "session/cells.h"
 #include "session/wait.h"
 #include "session/wait_state.h"

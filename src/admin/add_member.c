@@ -11,7 +11,7 @@
  * will be (join_record): cluster, node id, and the configuration that governs, of
  * which it is not a member.  From then on its acceptor answers, but it counts for
  * nothing and does not stand.  Then the configuration with it as a learner is
- * chosen.  The leader streams to it, its learner loads a snapshot (learner/snapshot_load.c); and when it
+ * chosen.  The leader streams to it, its learner loads a snapshot (snapshot/load.c); and when it
  * has caught up the leader's proposer asks for the configuration in which it
  * votes.  If the call ends before that was proposed, the newcomer waits with empty
  * tables (its learner loads nothing before the leader has come to it), and the same

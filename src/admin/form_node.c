@@ -34,7 +34,7 @@
 #include "base/shmem.h"
 #include "base/version.h"
 #include "net/connection.h"
-#include "replicated/role.h"
+#include "roles/replicated.h"
 
 PG_FUNCTION_INFO_V1(paxos_form_lock);
 PG_FUNCTION_INFO_V1(paxos_form_unlock);

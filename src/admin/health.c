@@ -24,13 +24,13 @@
 #include "utils/builtins.h"
 #include "utils/timestamp.h"
 
-#include "acceptor/staleness.h"
 #include "acceptor/log.h"
 #include "base/alarm.h"
 #include "base/clusters.h"
 #include "base/confidential.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "reads/staleness.h"
 #include "session/fitness.h"
 #include "session/wait.h"
 

@@ -46,8 +46,8 @@
 #include "base/own_objects.h"
 #include "base/settings.h"
 #include "base/stand_aside.h"
-#include "base/trial.h"
-#include "tables/change_feed.h"
+#include "ddl/trial/trial.h"
+#include "feed/catalog.h"
 #include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_recover_from_majority_loss);

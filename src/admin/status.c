@@ -38,8 +38,8 @@
 #include "acceptor/configuration.h"
 #include "acceptor/log.h"
 #include "admin/cluster_key.h"
-#include "base/database_settings.h"
 #include "base/confidential.h"
+#include "base/database_settings.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
@@ -578,7 +578,7 @@ describe_list(StringInfo out, Oid reader, const PaxosKeyedList *list)
 static void
 describe_ddl(StringInfo out, Oid reader, const char *sql)
 {
-	/* The latter are parameters of deparse/ordered_sequence.c. */
+	/* The latter are parameters of sequences/ordered_deparse.c. */
 	static const char *const labels[] = {" RESTART WITH ", ", \"end\" = ", ", \"last_value\" = "};
 	bool visible = OidIsValid(reader) && has_privs_of_role(reader, ROLE_PG_READ_ALL_DATA);
 

@@ -30,7 +30,7 @@
 #include "base/error.h"
 #include "base/require.h"
 #include "base/shmem.h"
-#include "ddl/member_calls.h"
+#include "indexes/member_calls.h"
 #include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_sql_verify_prepare);

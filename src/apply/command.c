@@ -3,8 +3,8 @@
  *	  Carries out one command of a slot: whether its id was seen before, what it does, and whether an
  *	  error is its result (protocol.md § 6).
  *
- * Not its business: what a command does to rows and catalogs (apply/keyed_row.c,
- * apply/definition.c, apply/verify.c); write sets (apply/execute_set.c).
+ * Not its business: what a command does to rows and catalogs (keyed/keyed_row.c,
+ * ddl/apply/definition.c, apply/verify.c); write sets (apply/execute_set.c).
  *
  * A command runs as it is or, where its errors can be its result, in a subtransaction
  * of its own: definitions and verifications always, keyed operations only when their slot
@@ -20,7 +20,7 @@
  *   results, too.
  * - Stack depth differs between nodes, so PostgreSQL's own error 54001 is not a result by itself.  From format
  *   version 4 on, a command fails earlier, at a nesting limit that is measured on the text of its values
- *   (command/nesting.c).  The rows that it computes must also be readable from their text form, and fit into a
+ *   (values/nesting.c).  The rows that it computes must also be readable from their text form, and fit into a
  *   write set (apply/limits.c).  The origin of a write set makes the same checks before it sends the set.
  * - Errors that may occur on one node only are not results from format version 4 on, although their class is listed
  *   above.  These are a regular expression that exhausts the stack or the memory, a locale or setting that the node
@@ -38,32 +38,32 @@
 
 #include "apply/command.h"
 #include "apply/command_tables.h"
-#include "apply/definition.h"
 #include "apply/digest.h"
 #include "apply/execute_set.h"
 #include "apply/execution.h"
-#include "apply/expression.h"
 #include "apply/failed.h"
-#include "apply/foreign_key.h"
-#include "apply/impostor.h"
-#include "apply/keyed_row.h"
 #include "apply/open_table.h"
-#include "apply/pending_index.h"
-#include "apply/pending_rows.h"
 #include "apply/store.h"
 #include "apply/verify.h"
 #include "base/error.h"
 #include "base/version.h"
 #include "command/command.h"
-#include "command/position.h"
 #include "command/result.h"
 #include "core/px_table.h"
-#include "replicated/change.h"
-#include "replicated/held.h"
-#include "replicated/lock_queue.h"
+#include "ddl/apply/definition.h"
+#include "ddl/apply/foreign_key.h"
+#include "ddl/bindings/impostor.h"
+#include "feed/record.h"
+#include "indexes/pending_apply.h"
+#include "indexes/pending_rows.h"
+#include "keyed/expression.h"
+#include "keyed/keyed_row.h"
+#include "leases/lock_queue.h"
 #include "replicated/request.h"
 #include "replicated/window.h"
 #include "session/doomed.h"
+#include "table_locks/held.h"
+#include "values/position.h"
 
 /* It cannot fail by itself. */
 static bool
@@ -75,7 +75,7 @@ is_set(PaxosCommandKind kind)
 /*
  * Is this error what the command itself deserves, on every node alike
  * (protocol.md § 6)?  PostgreSQL's own 54001 is not, because the stack differs between nodes.
- * The nesting limit (command/nesting.c) raises its 54001 as a decided error.
+ * The nesting limit (values/nesting.c) raises its 54001 as a decided error.
  */
 bool
 paxos_execute_error_is_result(const ErrorData *edata)
@@ -367,7 +367,7 @@ paxos_execute_command(px_bytes bytes, px_slot slot, uint32 index, px_node origin
 		}
 		else if (command.lease != 0 && !paxos_connection_lease_lives(command.lease, SnapshotSelf))
 		{
-			/* Fenced (writeset/advisory_fence.c).  As with a held table, it leaves no trace. */
+			/* Fenced (leases/advisory_fence.c).  As with a held table, it leaves no trace. */
 			memset(&result, 0, sizeof(result));
 			result.failed = true;
 			result.sqlstate = PAXOS_ERRCODE_LEASE_ENDED;

@@ -7,12 +7,12 @@
  */
 #include "postgres.h"
 
-#include "apply/execution.h"
 #include "apply/command_tables.h"
+#include "apply/execution.h"
 #include "command/command.h"
 #include "command/result.h"
-#include "replicated/lock_queue.h"
-#include "tables/library.h"
+#include "indexes/library.h"
+#include "leases/lock_queue.h"
 #include "tables/table.h"
 
 static void

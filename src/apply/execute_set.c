@@ -4,7 +4,7 @@
  *	  carried out; and the parts of a large one, kept until it comes (protocol.md § 6).
  *
  * Not its business: what a certified set does to rows (apply/write_set.c) and to definitions
- * (apply/definition.c); the window by which it is judged, and where parts are kept
+ * (ddl/apply/definition.c); the window by which it is judged, and where parts are kept
  * (replicated/window.c, replicated/parts.c).
  *
  * State: that of the execution (apply/execution.h); the last slot whose rows an owner has been denied.
@@ -15,28 +15,28 @@
 #include "utils/inval.h"
 #include "utils/memutils.h"
 
-#include "apply/access_method.h"
-#include "apply/definition.h"
 #include "apply/execute_set.h"
 #include "apply/execution.h"
-#include "apply/notify.h"
 #include "apply/write_set.h"
 #include "base/compat.h"
 #include "base/shmem.h"
 #include "base/version.h"
 #include "command/command.h"
 #include "command/result.h"
+#include "convert/access_method.h"
 #include "core/px_table.h"
-#include "replicated/change.h"
-#include "replicated/held.h"
+#include "ddl/apply/definition.h"
+#include "feed/kv_version.h"
+#include "feed/record.h"
+#include "notify/apply.h"
 #include "replicated/history.h"
-#include "replicated/kv_version.h"
 #include "replicated/parts.h"
 #include "replicated/set_index.h"
 #include "replicated/window.h"
 #include "session/doomed.h"
-#include "session/queue.h"
 #include "session/hot_rows.h"
+#include "session/queue.h"
+#include "table_locks/held.h"
 #include "tables/number.h"
 
 static px_slot denied_slot = 0;

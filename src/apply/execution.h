@@ -36,7 +36,7 @@ extern PaxosExecution paxos_execution;
 extern void paxos_execution_open(void);
 extern void paxos_execution_close(void);
 
-/* Of an operation, by its place in the slot (command/position.h). */
+/* Of an operation, by its place in the slot (values/position.h). */
 extern int64 paxos_execution_position(px_slot slot, uint32 place);
 
 #endif /* PAXOS_APPLY_EXECUTION_H */

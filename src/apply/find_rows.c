@@ -33,15 +33,15 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
-#include "apply/column.h"
 #include "apply/find_rows.h"
 #include "apply/match_rows.h"
 #include "apply/row.h"
 #include "apply/row_notes.h"
 #include "base/compat.h"
 #include "base/secret_hash.h"
-#include "command/value_text.h"
+#include "keyed/column.h"
 #include "tables/row_identity.h"
+#include "values/value_text.h"
 
 /* Index scans may pass over this many rows for each page of the table, before a sequential scan is cheaper. */
 #define MISSES_PER_PAGE 16

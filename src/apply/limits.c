@@ -26,11 +26,11 @@
 
 #include "apply/limits.h"
 #include "base/compat.h"
-#include "command/nesting.h"
-#include "command/row_size.h"
-#include "command/value_check.h"
-#include "command/value_text.h"
 #include "tables/parsed_text.h"
+#include "values/nesting.h"
+#include "values/row_size.h"
+#include "values/value_check.h"
+#include "values/value_text.h"
 
 /* ---- one row ---- */
 

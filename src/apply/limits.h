@@ -12,7 +12,7 @@
 /* The rows in the result of one command with several operations, before and after, as text. */
 #define PAXOS_MAX_ANSWER_BYTES ((Size) 16 * 1024 * 1024)
 
-/* Checks the values of the generated columns (command/value_check.h). */
+/* Checks the values of the generated columns (values/value_check.h). */
 extern void paxos_limits_check_generated(TupleTableSlot *row);
 
 /*

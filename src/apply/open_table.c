@@ -20,21 +20,21 @@
 #include "utils/rel.h"
 
 #include "apply/execution.h"
-#include "apply/index_entry.h"
 #include "apply/new_rows.h"
 #include "apply/open_table.h"
-#include "apply/pending_rows.h"
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/invalidation.h"
 #include "base/version.h"
-#include "command/normal_value.h"
-#include "command/row_key.h"
+#include "ddl/catalog/definition.h"
+#include "feed/catalog.h"
+#include "indexes/entry.h"
+#include "indexes/pending_rows.h"
 #include "session/yield.h"
-#include "tables/change_feed.h"
-#include "tables/definition.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
+#include "values/normal_value.h"
+#include "values/row_key.h"
 
 /*
  * ---- what is costly to find out about a table ----

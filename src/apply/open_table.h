@@ -19,8 +19,8 @@
 #include "utils/typcache.h"
 
 #include "base/next_row.h"
-#include "command/row_key.h"
-#include "apply/sequence_follow.h"
+#include "sequences/follow.h"
+#include "values/row_key.h"
 
 /* Equality with each column of a primary key's index; the arguments are the caller's to add. */
 extern void paxos_primary_key_scan(Relation pk, ScanKeyData *keys);
@@ -44,8 +44,8 @@ struct PaxosApply
 	List *tables; /* of PaxosApplyTable * */
 	int version;  /* of the format of the command at hand */
 	bool in_list;
-	uint64 position; /* of the operation at hand; 0: its format has none (command/position.h) */
-	CommandId list_began;  /* what the list did itself has this command id or a later one */
+	uint64 position;      /* of the operation at hand; 0: its format has none (values/position.h) */
+	CommandId list_began; /* what the list did itself has this command id or a later one */
 	bool owner_was_denied; /* see paxos_execute_set_denied() */
 };
 
@@ -105,7 +105,7 @@ typedef struct PaxosRelInfo
 	Bitmapset *key_columns;        /* what the heap takes for such */
 	Bitmapset *shared_key_columns; /* the same without pending indexes, and so on all nodes */
 	bool only_key;                 /* no other unique key than the primary one */
-	bool recorded;                 /* its changes are (replicated/change.h) */
+	bool recorded;                 /* its changes are (feed/record.h) */
 } PaxosRelInfo;
 
 struct PaxosFinder;

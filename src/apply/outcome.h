@@ -8,8 +8,8 @@
 #include "nodes/pg_list.h"
 
 #include "core/px_value.h"
-#include "session/change_wait.h"
-#include "session/lock_wait.h"
+#include "feed/change_wait.h"
+#include "leases/lock_wait.h"
 #include "session/queue.h"
 
 #define PAXOS_OUTCOME_SLOTS 256 /* one transaction carries out no more */

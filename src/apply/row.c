@@ -9,7 +9,7 @@
  * wait; heap_update() cannot (it has an argument for that, and asserts that nobody uses it).
  * So where anybody is about, a row is locked before it is replaced.
  *
- * Not its business: which row, and by what (apply/keyed_row.c, apply/write_set.c); entries in
+ * Not its business: which row, and by what (keyed/keyed_row.c, apply/write_set.c); entries in
  * unique indexes.
  *
  * Invariant: a row that is found is the newest that is committed, or this transaction's.  A

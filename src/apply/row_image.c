@@ -29,7 +29,7 @@
 #include "utils/typcache.h"
 
 #include "apply/row_image.h"
-#include "tables/object.h"
+#include "ddl/catalog/object.h"
 
 /* Room for a number or a moment: more than PostgreSQL's MAXDATELEN. */
 #define TEXT_BYTES 160

@@ -31,9 +31,9 @@
 #include "base/shmem.h"
 #include "command/command.h"
 #include "command/result.h"
-#include "command/value_text.h"
 #include "session/yield.h"
 #include "tables/table.h"
+#include "values/value_text.h"
 
 #define KEPT_VERIFICATIONS 100
 

@@ -66,7 +66,6 @@
 #include "utils/memutils.h"
 #include "utils/rel.h"
 
-#include "apply/column.h"
 #include "apply/find_rows.h"
 #include "apply/new_rows.h"
 #include "apply/open_table.h"
@@ -76,14 +75,15 @@
 #include "apply/write_set.h"
 #include "base/compat.h"
 #include "command/command.h"
-#include "command/row_key.h"
-#include "replicated/change.h"
+#include "feed/record.h"
+#include "keyed/column.h"
 #include "replicated/parts.h"
 #include "replicated/watermark.h"
 #include "session/doomed.h"
 #include "session/yield.h"
 #include "tables/number.h"
 #include "tables/table.h"
+#include "values/row_key.h"
 
 typedef enum Action
 {

@@ -3,7 +3,7 @@
  *	  The privileges of a built-in function also govern the function that replaces it.
  *
  * The executor checks only the function that is in the plan (hooks/call_rewrite.c), and everybody may
- * execute that (hooks/call_privileges.c).  So each replacement begins with the check made here.
+ * execute that (guard/call_privileges.c).  So each replacement begins with the check made here.
  */
 #include "postgres.h"
 

@@ -11,7 +11,7 @@
  * When a process knows for which it works:
  *
  *	workers		they are told when they are registered
- *	clients		at the end of authentication (hooks/reserve.c), by the database's name
+ *	clients		at the end of authentication (guard/reserve.c), by the database's name
  *	others		such as parallel workers and those of other extensions: with their first statement,
  *				if there is more than one cluster (hooks/chains.c)
  *

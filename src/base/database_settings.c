@@ -5,7 +5,7 @@
  * Where a server stands among the others is another matter in each of its clusters.  So such a setting
  * is one value for all of them, or a list: 'shop=10, stock=5'.  A database that is not in the list has
  * the default.  SHOW and current_setting() say what holds in the database where they are asked, which is
- * how other nodes ask (keeper/leader_priority.c).
+ * how other nodes ask (proposer/leader_priority.c).
  *
  * ALTER DATABASE ... SET would not do: workers read that only when they begin.
  *
@@ -15,8 +15,8 @@
 
 #include "utils/builtins.h"
 
-#include "base/database_settings.h"
 #include "base/clusters.h"
+#include "base/database_settings.h"
 #include "base/settings.h"
 
 #define HIGHEST_PRIORITY 100

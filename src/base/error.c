@@ -86,7 +86,7 @@ paxos_error_of_data_type(const ErrorData *edata)
  * Errors outside of the classes below that built-in functions raise of values: no
  * tsquery; elements of an array that cannot be ordered, or are searched for in two
  * dimensions.  What a keyed operation or the rows under a new index evaluate is
- * built in, on every node (ddl/table.c sees to it, and base/version.c where members
+ * built in, on every node (ddl/origin/table.c sees to it, and base/version.c where members
  * run two major versions), so this is no opinion of this node.  Taken for one, a
  * single row would stop every learner for ever.  But a server built without libxml
  * says 0A000 of its own.

@@ -42,7 +42,7 @@ extern bool paxos_error_of_values(const ErrorData *edata);
 extern bool paxos_error_is_ambiguous(const ErrorData *edata);
 
 /*
- * Set while an index combines a key with others (apply/index_entry.c).  Any error but that of a constraint is then
+ * Set while an index combines a key with others (indexes/entry.c).  Any error but that of a constraint is then
  * ambiguous.  paxos_err_forget() clears it.
  */
 extern bool paxos_among_neighbors;

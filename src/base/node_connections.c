@@ -2,7 +2,7 @@
  * node_connections.c
  *	  How many connections of this server its clusters may want for their nodes.
  *
- * Nodes come in by the same door as clients, and hooks/reserve.c keeps so many free for them.  Never more
+ * Nodes come in by the same door as clients, and guard/reserve.c keeps so many free for them.  Never more
  * than a quarter of max_connections: a server with few connections is there for its clients too.  With one
  * cluster that is the operator's own affair.  A further one, for which there is no room left in that
  * quarter, would take it from the others, and is not formed.

@@ -195,7 +195,7 @@ typedef struct PaxosConfigure
 	uint8 value[PX_MAX_CONFIG_BYTES];
 } PaxosConfigure;
 
-/* What a member answered when DDL was announced to it (ddl/propagate.c). */
+/* What a member answered when DDL was announced to it (ddl/origin/propagate.c). */
 typedef struct PaxosMemberProgress
 {
 	px_node node; /* 0: the entry is free */
@@ -221,7 +221,7 @@ typedef enum PaxosGathers
 	PAXOS_GATHERS_FOR_CROWD   /* sessions that are about to come back (session/group_commit.c) */
 } PaxosGathers;
 
-/* The row of paxos.conversion_progress (admin/convert.c). */
+/* The row of paxos.conversion_progress (convert/convert.c). */
 typedef struct PaxosConversionProgress
 {
 	int pid; /* 0: there is none */
@@ -355,7 +355,7 @@ typedef struct PaxosShared
 	uint64 log_time_us; /* stamp of the last applied value */
 
 	/*
-	 * learner_lock: how new the tables are (acceptor/staleness.c; CLOCK_BOOTTIME us, 0: not
+	 * learner_lock: how new the tables are (reads/staleness.c; CLOCK_BOOTTIME us, 0: not
 	 * known).  What was known to be decided at fresh_at is applied; told_slot was the last of
 	 * that at told_at.
 	 */
@@ -364,7 +364,7 @@ typedef struct PaxosShared
 	px_usec told_at;
 	px_origins origins;
 	px_origin
-		own_chosen;   /* own batches that are chosen and will be executed (keeper/renew_ahead.c) */
+		own_chosen;   /* own batches that are chosen and will be executed (leases/renew_ahead.c) */
 	uint64 gaps_seen; /* own batches skipped as PX_GAP */
 	bool stuck;
 	char stuck_why[PAXOS_ERROR_TEXT];
@@ -373,10 +373,10 @@ typedef struct PaxosShared
 	/* learner_lock: commands that cannot be applied (learner/failure.c). */
 	PaxosFailureState failure;
 
-	/* learner_lock: DDL that the other members must know of (ddl/propagate.c). */
+	/* learner_lock: DDL that the other members must know of (ddl/origin/propagate.c). */
 	PaxosDdlProgress ddl_progress;
 
-	/* learner_lock: tables that transactions hold (replicated/held.c); there may be more than room. */
+	/* learner_lock: tables that transactions hold (table_locks/held.c); there may be more than room. */
 	int n_held;
 	int64 held[PAXOS_MAX_HELD];
 
@@ -394,10 +394,10 @@ typedef struct PaxosShared
 	PaxosSnapshotProgress snapshot;
 	bool snapshot_ordered;
 
-	/* keeper_lock: the process that keeps sessions (keeper/keeper.c); -1: not running */
+	/* keeper_lock: the process that keeps sessions (leases/keeper.c); -1: not running */
 	int keeper_procno;
 
-	/* learner_lock: the process that notifies of what other nodes have said (learner/notifier.c); -1: not
+	/* learner_lock: the process that notifies of what other nodes have said (notify/notifier.c); -1: not
 	 * running.  And whether it has been there since the server was started. */
 	int notifier_procno;
 	bool notifier_seen;
@@ -426,10 +426,10 @@ typedef struct PaxosShared
 	/* When the acceptor could not write its log last (CLOCK_BOOTTIME us); 0: it could since. */
 	pg_atomic_uint64 log_failed_at_us;
 
-	/* PaxosLibraryState; written by the learner (tables/library.c). */
+	/* PaxosLibraryState; written by the learner (indexes/library.c). */
 	pg_atomic_uint32 library;
 
-	/* 0: nothing is in paxos.becoming for certain (apply/access_method.c). */
+	/* 0: nothing is in paxos.becoming for certain (convert/access_method.c). */
 	pg_atomic_uint32 becoming;
 
 	/* The learner, while it applies a slot that has failed before; else 0 (session/unblock.c). */
@@ -438,7 +438,7 @@ typedef struct PaxosShared
 
 	pg_atomic_uint32 priority_table; /* session/row_priority.c */
 
-	/* The last transaction that has renamed a schema or changed its owner (learner/snapshot_schemas.c). */
+	/* The last transaction that has renamed a schema or changed its owner (snapshot/schemas.c). */
 	pg_atomic_uint32 schema_altered_by;
 
 	/* The learner keeps failing because the lock table is full.  Cleared by session/watchdog.c. */
@@ -446,11 +446,11 @@ typedef struct PaxosShared
 
 	PaxosConversionProgress conversion; /* under paxos_learner_lock */
 
-	/* Counts DDL statements while the database is not replicated (ddl/conversion_lock.c). */
+	/* Counts DDL statements while the database is not replicated (convert/conversion_lock.c). */
 	pg_atomic_uint64 local_ddl;
 
 	/* Of the server's first cluster: before that (CLOCK_BOOTTIME us) no other cluster asks for
-	 * leadership so that this server has its share (keeper/leader_priority.c). */
+	 * leadership so that this server has its share (proposer/leader_priority.c). */
 	pg_atomic_uint64 spreading_until;
 
 	/* Workers hold back from the database while a DROP DATABASE runs. */

@@ -14,7 +14,7 @@
 #include "base/own_objects.h"
 #include "base/settings.h"
 #include "base/stand_aside.h"
-#include "base/trial.h"
+#include "ddl/trial/trial.h"
 
 bool paxos_trying = false;
 Oid paxos_trying_for = InvalidOid;
@@ -29,7 +29,7 @@ bool paxos_applying_ahead = false;
 
 bool paxos_attempting = false;
 
-/* PL/pgSQL keeps expressions prepared for a transaction, and hooks/user_code.c would not see their calls. */
+/* PL/pgSQL keeps expressions prepared for a transaction, and gate/user_code.c would not see their calls. */
 bool
 paxos_begin_trying(void)
 {

@@ -12,10 +12,10 @@
  * the guard stands aside. */
 extern bool paxos_trying;
 
-/* The role that has issued the statement, while paxos_is_for_issuer() (base/trial.h). */
+/* The role that has issued the statement, while paxos_is_for_issuer() (ddl/trial/trial.h). */
 extern Oid paxos_trying_for;
 
-/* The issuing role while a part of its statement is executed as another role (base/trial.c), else InvalidOid. */
+/* The issuing role while a part of its statement is executed as another role (ddl/trial/trial.c), else InvalidOid. */
 extern Oid paxos_acting_for;
 
 /* The ordinary role for which a node's connection is creating an extension, or InvalidOid. */
@@ -36,10 +36,10 @@ extern bool paxos_refuses_user_code;
 
 #define PAXOS_WITHOUT_USER_CODE(statement) PAXOS_WITH_FLAG(paxos_refuses_user_code, true, statement)
 
-/* A trial runs as another role than its issuer, and may enter only compiled functions (ddl/owner_privileges.c). */
+/* A trial runs as another role than its issuer, and may enter only compiled functions (privileges/owner_privileges.c). */
 extern bool paxos_trying_as_owner;
 
-/* The elements of CREATE SCHEMA run as statements of another role than its issuer (ddl/split_table.c). */
+/* The elements of CREATE SCHEMA run as statements of another role than its issuer (ddl/origin/split_table.c). */
 extern bool paxos_creating_as_schema_owner;
 
 /* True in the learner process while it applies (hooks stand aside). */

@@ -15,8 +15,8 @@
 #include "utils/memutils.h"
 
 #include "base/stand_aside.h"
-#include "base/trial.h"
 #include "base/utility.h"
+#include "ddl/trial/trial.h"
 
 void (*paxos_utility_tried)(void) = NULL;
 
@@ -124,7 +124,7 @@ paxos_utility_fire_events(Node *stmt)
 	PAXOS_END_TRIAL();
 }
 
-/* A DROP has a trial of its own (ddl/retry.c). */
+/* A DROP has a trial of its own (ddl/origin/retry.c). */
 void
 paxos_utility_try_events(const PaxosUtility *u)
 {

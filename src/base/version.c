@@ -39,7 +39,7 @@
  * - The layout of values (header, batches, configurations) has its own version byte, which px_value_open checks.
  *   It is 1.  A build that changes the layout must tie it to the version in use, as for commands.
  * - The tables for sessions are created by the script of 1.1, which each node runs at its own time.  The first
- *   session can be opened only if all reachable members have these tables (keeper/session.c).  A learner that lacks
+ *   session can be opened only if all reachable members have these tables (leases/session.c).  A learner that lacks
  *   them waits at that slot.
  */
 #include "postgres.h"
@@ -186,7 +186,7 @@ paxos_all_run_postgres(int major)
 	return oldest_postgres(&node, &all_known) >= major && all_known;
 }
 
-/* Who has not been reached is not asked, as with everything that a statement needs (ddl/members.c). */
+/* Who has not been reached is not asked, as with everything that a statement needs (ddl/origin/members.c). */
 void
 paxos_version_require_oldest(void)
 {

@@ -49,7 +49,7 @@ extern bool paxos_version_reached(int version);
 /* Keyed operations on tables that foreign keys refer to. */
 #define PAXOS_VERSION_REFERRED 3
 
-/* Values that are given at the slot (command/position.h). */
+/* Values that are given at the slot (values/position.h). */
 #define PAXOS_VERSION_POSITION 3
 
 /* paxos.keeper, paxos.session and paxos.lock. */

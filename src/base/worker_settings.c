@@ -182,7 +182,7 @@ static const Setting settings[] = {
 	{"force_parallel_mode", WORKERS, "off"},
 	{"debug_parallel_query", WORKERS, "off"},
 
-	/* Parallel workers would not inherit the limits on users' functions (hooks/user_code.c). */
+	/* Parallel workers would not inherit the limits on users' functions (gate/user_code.c). */
 	{"max_parallel_workers_per_gather", WORKERS | DATA, "0"},
 	{"max_parallel_maintenance_workers", WORKERS | DATA, "0"},
 

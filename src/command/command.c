@@ -34,7 +34,7 @@
  *
  * A large command is compressed (command/compress.c).
  *
- * Not here: what a command means (apply/keyed_row.c, ddl/table.c), and its place in
+ * Not here: what a command means (keyed/keyed_row.c, ddl/origin/table.c), and its place in
  * a batch (core/px_value.c).  No state; a crash loses nothing.
  */
 #include "postgres.h"

@@ -79,7 +79,7 @@ typedef enum PaxosVerb
 /* EQ and NE treat NULL as a value (IS [NOT] DISTINCT FROM); the others are false
  * when either side is NULL.  Comparison by the default btree operator class of
  * the column's type under the column's collation.  EXPRESSION is an expression over
- * the row (command/expression_write.h) and holds when it is true; its attnum says nothing.
+ * the row (values/expression_write.h) and holds when it is true; its attnum says nothing.
  *
  * KNOWN_TRUE and KNOWN_FALSE stand in groups, each for a comparison that not every node would
  * decide alike: with this value of the column (paxos_known_digest()) it is true, or false.  The
@@ -102,7 +102,7 @@ typedef enum PaxosConditionOp
 #define PAXOS_MAX_KNOWN 8
 
 /* What a column of a key or a row says, from version 3 on: a value, or an expression without columns
- * that is evaluated at the slot (command/position.h); the key then says it as the row does. */
+ * that is evaluated at the slot (values/position.h); the key then says it as the row does. */
 typedef enum PaxosValueOp
 {
 	PAXOS_VALUE_GIVEN = 0,
@@ -111,7 +111,7 @@ typedef enum PaxosValueOp
 
 /* ASSIGN takes the value; ADD and SUBTRACT use the type's own + and - (pg_catalog,
  * both arguments and result of the column's type); EXPRESSION is one over the row
- * as it was found and, with INSERT_UPDATE, the one proposed (command/expression_write.h), of the
+ * as it was found and, with INSERT_UPDATE, the one proposed (values/expression_write.h), of the
  * column's type. */
 typedef enum PaxosSetOp
 {
@@ -161,8 +161,8 @@ typedef struct PaxosKeyedOp
 	int n_known;
 	PaxosColumn *known;
 	uint64 known_for; /* not sent: the generation of the table's description (keyed/columns.h) */
-	int64 role;     /* from version 4 on, who writes a subscription (tables/subscription.c); or 0 */
-	int64 acts_for; /* and the owner whose privileges that role has */
+	int64 role;       /* from version 4 on, who writes a subscription (feed/subscription.c); or 0 */
+	int64 acts_for;   /* and the owner whose privileges that role has */
 	PaxosChecked checked; /* not sent */
 } PaxosKeyedOp;
 
@@ -193,9 +193,9 @@ typedef enum PaxosDdlKind
 	PAXOS_DDL_CREATE_TRIGGER,
 	PAXOS_DDL_DROP_TRIGGER,
 	PAXOS_DDL_FOREIGN_KEY,   /* ALTER TABLE: one added, or dropped */
-	PAXOS_DDL_ALTER,         /* changes definitions (ddl/alter.c) */
+	PAXOS_DDL_ALTER,         /* changes definitions (ddl/origin/alter.c) */
 	PAXOS_DDL_NOTE,          /* says something about them: COMMENT, GRANT */
-	PAXOS_DDL_CREATE_OBJECT, /* what is no table (tables/object.c) */
+	PAXOS_DDL_CREATE_OBJECT, /* what is no table (ddl/catalog/object.c) */
 	PAXOS_DDL_ALTER_OBJECT,  /* the first of its objects */
 	PAXOS_DDL_NOTE_OBJECT,
 	PAXOS_DDL_DROP_OBJECT, /* all of them */
@@ -203,14 +203,14 @@ typedef enum PaxosDdlKind
 
 	/* from version 3 on */
 	PAXOS_DDL_ALTER_KEYS, /* as ALTER, and adds foreign keys to those of its tables behind the first */
-	PAXOS_DDL_RAISE,      /* a sequence goes on behind a number (ddl/setval.c) */
-	PAXOS_DDL_RECORD,     /* changes of a table are recorded, or no more (changes/change_feed.c) */
+	PAXOS_DDL_RAISE,      /* a sequence goes on behind a number (sequences/setval.c) */
+	PAXOS_DDL_RECORD,     /* changes of a table are recorded, or no more (feed/origin.c) */
 
 	/* from version 4 on */
 	PAXOS_DDL_REPLICATE, /* the whole database, or no more (replicated/database.c) */
-	PAXOS_DDL_ROLE,      /* roles and settings (command/role_change.h) */
-	PAXOS_DDL_EXTENSION, /* ALTER or DROP EXTENSION (apply/extension.c) */
-	PAXOS_DDL_FREEZE,    /* local tables of the origin become read-only (apply/conversion.c) */
+	PAXOS_DDL_ROLE,      /* roles and settings (roles/change.h) */
+	PAXOS_DDL_EXTENSION, /* ALTER or DROP EXTENSION (extensions/apply.c) */
+	PAXOS_DDL_FREEZE,    /* local tables of the origin become read-only (convert/apply.c) */
 	PAXOS_DDL_CONVERT    /* its local objects become replicated */
 } PaxosDdlKind;
 
@@ -246,7 +246,7 @@ typedef struct PaxosDdlOp
 	int64 *altered;   /* the definitions it was tried on: paxos_table_altered(); or NULL */
 	int n_settings;
 	char **settings; /* names and values that shape its meaning, in turn */
-	int n_objects;   /* that it is about or needs (tables/object.c) */
+	int n_objects;   /* that it is about or needs (ddl/catalog/object.c) */
 	int64 *object_ids;
 	int64 *objects_altered;  /* what they were */
 	struct List *extensions; /* that it needs, by OID; asked for where it is issued, and not sent */
@@ -255,18 +255,18 @@ typedef struct PaxosDdlOp
 	uint64 parts_of;                /* PAXOS_DDL_ROWS: the number of the parts with its rows */
 	uint32 n_parts;
 
-	/* from version 4 on, a digest of the roles that it was tried on (replicated/role.c); or 0 */
+	/* from version 4 on, a digest of the roles that it was tried on (roles/replicated.c); or 0 */
 	uint64 roles;
 
-	/* from version 4 on, the lowest number that its trial may not have seen (tables/resolution.c); or 0 */
+	/* from version 4 on, the lowest number that its trial may not have seen (ddl/bindings/resolution.c); or 0 */
 	int64 unseen;
 
 	/* known where it is issued, and not sent */
-	bool runs_code;     /* see tables/index_code.c */
-	bool may_take_long; /* for each row (ddl/heavy.c) */
+	bool runs_code;     /* see gate/index_code.c */
+	bool may_take_long; /* for each row (ddl/origin/heavy.c) */
 	Oid names_in; /* ALTER: the schema in which it creates or renames a relation as a superuser */
-	struct List *schemas;   /* of its tables, as 'sql' names them (tables/schema_names.c) */
-	struct List *sequences; /* tables/named_sequences.c */
+	struct List *schemas;   /* of its tables, as 'sql' names them (ddl/catalog/schema_names.c) */
+	struct List *sequences; /* ddl/bindings/named_sequences.c */
 
 	/* A function issues it, whose caller can rely on its table locks.  The learner shares only the modes that the command takes. */
 	bool uses_locks;
@@ -330,7 +330,7 @@ typedef enum PaxosHold
 
 #define PAXOS_TABLE_LOOKED_UP 0x100 /* rows of it were read by their keys, as of 'snapshot' */
 
-/* In a part: from here on nobody else changes it, as long as the set is alive (replicated/held.c). */
+/* In a part: from here on nobody else changes it, as long as the set is alive (table_locks/held.c). */
 #define PAXOS_TABLE_HELD 0x200
 
 /*
@@ -376,7 +376,7 @@ typedef struct PaxosSetRow
 	PaxosColumn *new_key; /* n_key columns, for PAXOS_FATE_NEW_KEY */
 } PaxosSetRow;
 
-/* What a transaction notifies of (apply/notify.c). */
+/* What a transaction notifies of (notify/apply.c). */
 typedef struct PaxosNotification
 {
 	char *channel;
@@ -395,7 +395,7 @@ typedef struct PaxosWriteSet
 	px_slot snapshot; /* serializable: what was read is the state behind this slot; or 0 */
 	int n_tables;
 	PaxosSetTable *tables;
-	int n_keys[PAXOS_HOLDS]; /* of rows, before and after (command/row_key.h), by PaxosHold */
+	int n_keys[PAXOS_HOLDS]; /* of rows, before and after (values/row_key.h), by PaxosHold */
 	uint64 *keys[PAXOS_HOLDS];
 	int n_rows;
 	PaxosSetRow *rows;
@@ -467,7 +467,7 @@ typedef struct PaxosCommand
 	} u;
 } PaxosCommand;
 
-/* The result of a command whose lease had ended at its slot (writeset/advisory_fence.c). */
+/* The result of a command whose lease had ended at its slot (leases/advisory_fence.c). */
 #define PAXOS_ERRCODE_LEASE_ENDED ERRCODE_ADMIN_SHUTDOWN
 
 /*

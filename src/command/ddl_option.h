@@ -7,16 +7,16 @@
 
 #include "command/command.h"
 
-/* CREATE INDEX: the name of a pending index that nodes may have built (base/pending_index.c). */
+/* CREATE INDEX: the name of a pending index that nodes may have built (indexes/pending.c). */
 #define PAXOS_OPTION_BUILT_AS "built as"
 
-/* VALIDATE CONSTRAINT: the origin has checked the rows (ddl/validate.c). */
+/* VALIDATE CONSTRAINT: the origin has checked the rows (ddl/origin/validate.c). */
 #define PAXOS_OPTION_VALIDATED "validated"
 
-/* ALTER: the name of an index of its table that is to be rebuilt (ddl/index_code.c). */
+/* ALTER: the name of an index of its table that is to be rebuilt (gate/origin.c). */
 #define PAXOS_OPTION_REBUILD "rebuild"
 
-/* The origin's name of each table's schema, as a list of identifiers (tables/schema_names.c). */
+/* The origin's name of each table's schema, as a list of identifiers (ddl/catalog/schema_names.c). */
 #define PAXOS_OPTION_SCHEMAS "schemas"
 
 /* ALTER EXTENSION ... SET SCHEMA: the owner of the extension on the origin. */
@@ -31,22 +31,22 @@
 /* The same: a superuser has issued it.  The value is empty. */
 #define PAXOS_OPTION_BY_SUPERUSER "by superuser"
 
-/* DDL that can have expressions: digests of the origin's local casts of users' types, if any (apply/binding.c). */
+/* DDL that can have expressions: digests of the origin's local casts of users' types, if any (ddl/bindings/binding.c). */
 #define PAXOS_OPTION_CASTS "casts"
 
-/* The same: digests of all extensions of the origin (apply/local_extension.c). */
+/* The same: digests of all extensions of the origin (ddl/bindings/local_extension.c). */
 #define PAXOS_OPTION_EXTENSIONS "extensions"
 
-/* The same: name, version, schema and number of the schema of each that it uses, if any (apply/needed_extension.c). */
+/* The same: name, version, schema and number of the schema of each that it uses, if any (ddl/bindings/needed_extension.c). */
 #define PAXOS_OPTION_NEEDED_EXTENSIONS "needed extensions"
 
-/* An object: schema, name, table and column of each column's sequence that it names, if any (tables/named_sequences.c). */
+/* An object: schema, name, table and column of each column's sequence that it names, if any (ddl/bindings/named_sequences.c). */
 #define PAXOS_OPTION_SEQUENCES "named sequences"
 
 /* CREATE TABLE: paxos_fkey_parents_altered() on the origin, if it has foreign keys to other tables. */
 #define PAXOS_OPTION_PARENTS_ALTERED "parents altered"
 
-/* The local schemas that get an object, each followed by its owner on the origin (apply/target_schema.c). */
+/* The local schemas that get an object, each followed by its owner on the origin (ddl/apply/target_schema.c). */
 #define PAXOS_OPTION_TARGET_SCHEMAS "target schemas"
 
 /* With it: the ordinary role that has issued the statement. */

@@ -2,8 +2,8 @@
  * call_rewrite.c
  *	  What a query says and is to mean something more where there are other nodes, replaced when the query
  *	  is planned: calls of setval(), pg_notify() and pg_advisory_lock() with its kin become calls of
- *	  functions of ours (ddl/setval.c, writeset/notifications.c, keeper/advisory.c), and xmin of a consensus
- *	  table becomes the version of the row (hooks/row_version.c).  For nextval() see hooks/sequence_calls.c.
+ *	  functions of ours (sequences/setval.c, notify/capture.c, leases/advisory.c), and xmin of a consensus
+ *	  table becomes the version of the row (hooks/row_version.c).  For nextval() see sequences/calls.c.
  *
  * Every query is looked through once, and most have nothing of that: so nothing is copied or looked up
  * before something has been found.
@@ -12,7 +12,7 @@
  * VERBOSE sees the other name; what is stored, of views and functions, keeps the one that was written.
  *
  * A function in SQL whose body is one such call is inlined by the planner, behind our look at the
- * query.  So it is executed instead (hooks/inlining.c): then its body is a query
+ * query.  So it is executed instead (gate/inlining.c): then its body is a query
  * that is planned.  Expressions that are never planned are the business of hooks/unplanned_calls.c.
  *
  * No state.
@@ -33,15 +33,15 @@
 #include "utils/syscache.h"
 
 #include "base/stand_aside.h"
-#include "base/trial.h"
-#include "ddl/setval.h"
+#include "ddl/trial/trial.h"
 #include "hooks/call_rewrite.h"
 #include "hooks/row_version.h"
-#include "hooks/sequence_calls.h"
-#include "keeper/advisory.h"
 #include "keyed/columns.h"
-#include "tables/ordered_sequence.h"
-#include "writeset/notifications.h"
+#include "leases/advisory.h"
+#include "notify/capture.h"
+#include "sequences/calls.h"
+#include "sequences/ordered_catalog.h"
+#include "sequences/setval.h"
 
 typedef struct Looking
 {

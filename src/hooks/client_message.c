@@ -13,8 +13,8 @@
  * If the work fails (a timeout, a cancel, no majority), the request must not be executed.  Its messages
  * are skipped, and the error is its answer.
  *
- * Owns: these two moments.  The work is that of ddl/propagate.c, hooks/connection_lock.c,
- * hooks/read_only_report.c and hooks/transparent_read.c.  Sessions that use none of them await their
+ * Owns: these two moments.  The work is that of ddl/origin/propagate.c, leases/connection_lock.c,
+ * reads/read_only_report.c and reads/transparent_read.c.  Sessions that use none of them await their
  * messages in PostgreSQL.
  *
  * State: of this process.
@@ -34,12 +34,12 @@
 #include "utils/timeout.h"
 
 #include "base/compat.h"
-#include "ddl/propagate.h"
+#include "ddl/origin/propagate.h"
 #include "hooks/client_message.h"
-#include "hooks/connection_lock.h"
-#include "hooks/read_only_report.h"
-#include "hooks/transparent_read.h"
+#include "leases/connection_lock.h"
 #include "net/client_input.h"
+#include "reads/read_only_report.h"
+#include "reads/transparent_read.h"
 
 static const PQcommMethods *to_client = NULL; /* PostgreSQL's */
 static PQcommMethods watching;                /* the same, with ours in front */

@@ -43,35 +43,35 @@
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
-#include "admin/obstacles.h"
-#include "apply/binding.h"
-#include "apply/definition.h"
-#include "apply/extension.h"
-#include "apply/names.h"
-#include "apply/role_catalog.h"
-#include "apply/temporary.h"
+#include "convert/obstacles.h"
+#include "ddl/bindings/binding.h"
+#include "ddl/apply/definition.h"
+#include "extensions/apply.h"
+#include "ddl/apply/names.h"
+#include "roles/catalog_write.h"
+#include "ddl/apply/temporary.h"
 #include "base/own_objects.h"
 #include "base/require.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "base/utility.h"
-#include "ddl/conversion_lock.h"
-#include "ddl/members.h"
-#include "ddl/object.h"
+#include "convert/conversion_lock.h"
+#include "ddl/origin/members.h"
+#include "ddl/origin/object.h"
 #include "hooks/dependents.h"
-#include "hooks/install.h"
+#include "guard/install.h"
 #include "hooks/unreplicated.h"
-#include "hooks/user_code.h"
+#include "gate/user_code.h"
 #include "session/yield.h"
-#include "tables/cascade.h"
-#include "tables/function_objects.h"
-#include "tables/matview.h"
-#include "tables/object.h"
-#include "tables/object_use.h"
-#include "tables/owned_sequence.h"
-#include "tables/reparse.h"
+#include "ddl/catalog/cascade.h"
+#include "gate/function_objects.h"
+#include "ddl/catalog/matview.h"
+#include "ddl/catalog/object.h"
+#include "ddl/catalog/object_use.h"
+#include "sequences/owned_catalog.h"
+#include "ddl/bindings/reparse.h"
 #include "tables/restriction.h"
-#include "tables/stored_tree.h"
+#include "ddl/catalog/stored_tree.h"
 #include "tables/table.h"
 #include "utils/regproc.h"
 #include "writeset/beside.h"
@@ -218,7 +218,7 @@ is_unused_temporary_function(Oid class_id, Oid object_id)
 		   paxos_object_uses(list_make1(&function)) == NIL;
 }
 
-/* It gives way to DDL (apply/temporary.c). */
+/* It gives way to DDL (ddl/apply/temporary.c). */
 static bool
 is_query_of_temporary_view(const FormData_pg_depend *d)
 {
@@ -227,7 +227,7 @@ is_query_of_temporary_view(const FormData_pg_depend *d)
 	return d->classid == RewriteRelationId && paxos_temporary_gives_way(&rule);
 }
 
-/* So does this.  An identity is dropped in more ways than apply/temporary.c knows of. */
+/* So does this.  An identity is dropped in more ways than ddl/apply/temporary.c knows of. */
 static bool
 is_temporary_use_of_sequence(const FormData_pg_depend *d)
 {
@@ -242,7 +242,7 @@ is_temporary_use_of_sequence(const FormData_pg_depend *d)
 }
 
 /*
- * A temporary function is dropped with the table (apply/statement.c), so it may depend on the table as a whole.  One
+ * A temporary function is dropped with the table (ddl/apply/statement.c), so it may depend on the table as a whole.  One
  * that depends on a column, constraint, index or sequence would make ALTER TABLE fail on this node.  Nothing may depend
  * on such a function in turn, or the learner would wait for its lock.  A publication merely lists the table.
  */
@@ -417,7 +417,7 @@ check_publication(const ObjectAddress *publication)
 		check_object(((PaxosUse *) lfirst(lc))->user);
 }
 
-/* For a table that is being converted.  The entries of publications are obstacles by themselves (ddl/inventory.c). */
+/* For a table that is being converted.  The entries of publications are obstacles by themselves (convert/inventory.c). */
 static void
 check_table(Oid relid)
 {

@@ -44,10 +44,10 @@
 
 #include "admin/cluster_key.h"
 #include "base/digest.h"
-#include "command/value_text.h"
 #include "hooks/row_digest.h"
 #include "tables/readable.h"
 #include "tables/table.h"
+#include "values/value_text.h"
 
 PG_FUNCTION_INFO_V1(paxos_row_version);
 

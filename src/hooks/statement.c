@@ -4,7 +4,7 @@
  *	  log, let pass to PostgreSQL, or refused with a word about what to use instead.
  *
  * These are the statements that name tables.  Those about other objects of all nodes are known by
- * ddl/object_statement.c, policies by ddl/policy.c, ALTER TABLE by ddl/alter.c: the guard asks them
+ * ddl/origin/object_statement.c, policies by ddl/origin/policy.c, ALTER TABLE by ddl/origin/alter.c: the guard asks them
  * first.
  *
  * State: how many TRUNCATE statements are running; the guard empties it at the end of a transaction.
@@ -30,35 +30,35 @@
 #include "utils/rel.h"
 
 #include "base/compat.h"
+#include "base/idle_node.h"
 #include "base/settings.h"
 #include "base/stand_aside.h"
-#include "base/idle_node.h"
 #include "base/utility.h"
-#include "ddl/alter.h"
-#include "ddl/become.h"
-#include "ddl/explain.h"
-#include "ddl/index.h"
-#include "ddl/matview.h"
-#include "ddl/object_clauses.h"
-#include "ddl/partition.h"
-#include "ddl/split_table.h"
-#include "ddl/table.h"
-#include "ddl/trigger.h"
+#include "convert/become.h"
+#include "ddl/catalog/object.h"
+#include "ddl/catalog/object_name.h"
+#include "ddl/catalog/object_use.h"
+#include "ddl/origin/alter.h"
+#include "ddl/origin/explain.h"
+#include "ddl/origin/matview.h"
+#include "ddl/origin/object_clauses.h"
+#include "ddl/origin/partition.h"
+#include "ddl/origin/split_table.h"
+#include "ddl/origin/table.h"
+#include "ddl/origin/trigger.h"
+#include "feed/owner_rows.h"
+#include "guard/own_access.h"
+#include "guard/own_tables.h"
 #include "hooks/dependents.h"
-#include "hooks/lock_statement.h"
-#include "hooks/own_access.h"
-#include "hooks/own_tables.h"
-#include "hooks/owner_rows.h"
-#include "hooks/read_consistency.h"
 #include "hooks/statement.h"
+#include "indexes/origin.h"
+#include "notify/capture.h"
+#include "reads/read_consistency.h"
 #include "replicated/database.h"
-#include "tables/object.h"
-#include "tables/object_name.h"
-#include "tables/object_use.h"
+#include "table_locks/statement.h"
 #include "tables/own_triggers.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
-#include "writeset/notifications.h"
 
 #define AM_NAME "paxos"
 

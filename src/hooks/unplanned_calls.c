@@ -27,11 +27,11 @@
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/stand_aside.h"
+#include "guard/call_privileges.h"
 #include "hooks/call_rewrite.h"
-#include "hooks/call_privileges.h"
-#include "hooks/sequence_calls.h"
 #include "hooks/unplanned_calls.h"
-#include "keeper/advisory.h"
+#include "leases/advisory.h"
+#include "sequences/calls.h"
 
 /* ------------------------------------------------------------------
  * CALL and EXECUTE

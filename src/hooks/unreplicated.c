@@ -31,10 +31,10 @@
 
 #include "base/settings.h"
 #include "base/utility.h"
-#include "ddl/object_statement.h"
+#include "ddl/catalog/object.h"
+#include "ddl/catalog/object_name.h"
+#include "ddl/origin/object_statement.h"
 #include "hooks/unreplicated.h"
-#include "tables/object.h"
-#include "tables/object_name.h"
 #include "tables/table.h"
 
 #define NEEDS_LIBRARY "It depends on a library that other nodes may lack."

@@ -44,7 +44,7 @@ typedef struct PaxosApiColumn
 	FmgrInfo input;
 	FmgrInfo output;
 	bool comparable;  /* the type has a default btree operator class */
-	bool equal_alike; /* "=" of it, and "<", are the same on every node (command/portable.h) */
+	bool equal_alike; /* "=" of it, and "<", are the same on every node (values/portable.h) */
 	bool ordered_alike;
 	bool can_add; /* pg_catalog has type + type = type, for the base type */
 	bool can_subtract;

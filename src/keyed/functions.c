@@ -15,8 +15,8 @@
  * (protocol.md § 6).
  *
  * Not this file's business: how a command travels and comes back
- * (session/queue.c), what it does at its slot (apply/keyed_row.c), and statements
- * (ddl/table.c); what is known about a table (keyed/columns.c) and how JSON is read
+ * (session/queue.c), what it does at its slot (keyed/keyed_row.c), and statements
+ * (ddl/origin/table.c); what is known about a table (keyed/columns.c) and how JSON is read
  * (keyed/json.c).
  *
  * No state.
@@ -59,20 +59,20 @@
 #include "base/shmem.h"
 #include "command/command.h"
 #include "command/result.h"
-#include "command/row_json.h"
-#include "command/value_check.h"
 #include "keyed/columns.h"
 #include "keyed/functions.h"
 #include "keyed/json.h"
 #include "keyed/known.h"
 #include "keyed/recheck.h"
 #include "keyed/submit.h"
+#include "leases/fence.h"
 #include "replicated/database.h"
 #include "session/wait.h"
 #include "tables/readable.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
-#include "writeset/fence.h"
+#include "values/row_json.h"
+#include "values/value_check.h"
 
 PG_FUNCTION_INFO_V1(paxos_insert_if_not_exists);
 PG_FUNCTION_INFO_V1(paxos_upsert);

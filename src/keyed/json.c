@@ -2,7 +2,7 @@
  * json.c
  *	  JSON objects, as users give them to functions, as lists of columns: names resolved,
  *	  values checked by the types' input functions and written as every node's learner reads
- *	  them (command/value_text.c).
+ *	  them (values/value_text.c).
  *
  * Not its business: what the caller may do with the columns (keyed/columns.c).
  *
@@ -20,10 +20,10 @@
 #include "utils/typcache.h"
 
 #include "command/command.h"
-#include "command/value_text.h"
 #include "keyed/columns.h"
 #include "keyed/json.h"
 #include "keyed/sum.h"
+#include "values/value_text.h"
 
 /* ------------------------------------------------------------------
  * JSON values to text

@@ -2,7 +2,7 @@
  * json.h
  *	  JSON objects, as users give them to functions, as lists of columns: names resolved,
  *	  values checked by the types' input functions and written as every node's learner reads
- *	  them (command/value_text.c).
+ *	  them (values/value_text.c).
  */
 #ifndef PAXOS_KEYED_JSON_H
 #define PAXOS_KEYED_JSON_H

@@ -5,7 +5,7 @@
  *
  * Every node carries out a command by itself, so a comparison in it must come out alike
  * everywhere; the order of text does not, while one node has a newer C library or ICU than
- * another (command/portable.c).  So the session compares, once, and what travels is the outcome
+ * another (values/portable.c).  So the session compares, once, and what travels is the outcome
  * for the values it knows: "if the column has this value the condition is true; if that, false;
  * with any other begin anew".  At the slot only bytes are compared.
  *
@@ -17,8 +17,8 @@
  *
  * A value is named by a digest of its text, for it may be larger than a command.
  *
- * Owns: op->known.  Not its business: which comparisons these are (command/portable.c); going
- * through a group at the slot (apply/column.c).
+ * Owns: op->known.  Not its business: which comparisons these are (values/portable.c); going
+ * through a group at the slot (keyed/column.c).
  *
  * Invariants:
  * - What is known of a value is true for ever, by this session's library.  So a look may be as
@@ -38,15 +38,15 @@
 #include "utils/snapmgr.h"
 #include "utils/typcache.h"
 
-#include "apply/known.h"
 #include "apply/open_table.h"
 #include "base/compat.h"
 #include "command/command.h"
 #include "command/result.h"
-#include "command/value_text.h"
 #include "keyed/columns.h"
 #include "keyed/known.h"
+#include "keyed/known_row.h"
 #include "tables/table.h"
+#include "values/value_text.h"
 
 /* The longest list of conditions that decodes (command/command.c). */
 #define MAX_ENTRIES (MaxHeapAttributeNumber * (PAXOS_MAX_KNOWN + 1))

@@ -48,19 +48,19 @@
 #include "base/compat.h"
 #include "base/stand_aside.h"
 #include "command/command.h"
-#include "command/expression_rules.h"
-#include "command/expression_write.h"
-#include "command/position.h"
-#include "command/value_text.h"
-#include "deparse/suspect.h"
+#include "ddl/deparse/suspect.h"
 #include "keyed/plan.h"
 #include "keyed/recheck.h"
 #include "keyed/scan.h"
+#include "leases/fence.h"
 #include "tables/restriction.h"
 #include "tables/setting_use.h"
 #include "tables/table.h"
+#include "values/expression_rules.h"
+#include "values/expression_write.h"
+#include "values/position.h"
+#include "values/value_text.h"
 #include "writeset/alone.h"
-#include "writeset/fence.h"
 #include "writeset/propose.h"
 #include "writeset/restart.h"
 
@@ -528,7 +528,7 @@ typedef struct VersionSearch
 	AttrNumber column;
 } VersionSearch;
 
-/* The view paxos.kv_versions asks with the place of the row at hand (changes/kv_version.c). */
+/* The view paxos.kv_versions asks with the place of the row at hand (feed/kv_view.c). */
 static bool
 is_kv_number(Oid function)
 {

@@ -5,9 +5,9 @@
  *
  * Owns: which operator is meant, and the type of what is added.  Not its business: a type's own
  * + and - (numbers, money, intervals), which are said as such and looked up at the slot
- * (apply/keyed_row.c).
+ * (keyed/keyed_row.c).
  *
- * It becomes the expression over the row that "SET c = c + x" would be (command/expression_write.c).
+ * It becomes the expression over the row that "SET c = c + x" would be (values/expression_write.c).
  *
  * A timestamptz has days and months by the time zone of who counts, and the rules of a zone
  * come from files of each machine.  So they are counted in UTC, which needs none, and with an
@@ -27,9 +27,9 @@
 #include "utils/lsyscache.h"
 
 #include "command/command.h"
-#include "command/expression_write.h"
 #include "keyed/columns.h"
 #include "keyed/sum.h"
+#include "values/expression_write.h"
 
 /* Is there type <op> other, in pg_catalog, whose result can be assigned to the column? */
 static Oid

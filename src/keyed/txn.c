@@ -6,7 +6,7 @@
  * It is one keyed command: every node evaluates the guards on the same rows and runs
  * the same list, so there is nothing to retry and nothing to be overtaken by.  What an
  * operation is, is keyed/functions.c's (each is that of one of its functions, from the same
- * JSON); what they do at the slot, apply/keyed_row.c's.  Here: the shape of the three lists,
+ * JSON); what they do at the slot, keyed/keyed_row.c's.  Here: the shape of the three lists,
  * and of the answer.
  *
  * Which list runs is known at the slot only.  So all of both is checked here, and the
@@ -32,9 +32,9 @@
 #include "command/result.h"
 #include "keyed/functions.h"
 #include "keyed/submit.h"
+#include "leases/fence.h"
 #include "tables/readable.h"
 #include "tables/table.h"
-#include "writeset/fence.h"
 
 PG_FUNCTION_INFO_V1(paxos_txn);
 

@@ -20,7 +20,7 @@
  * connection.
  *
  * Not here: when to fetch (learner/learner.c), and snapshots for what no log has
- * any more (learner/snapshot_load.c).
+ * any more (snapshot/load.c).
  */
 #include "postgres.h"
 

@@ -4,7 +4,7 @@
  *	  looks after what runs out, each in its turn (protocol.md §§ 5, 6; architecture.md § 3).
  *
  * Owns: whether this node takes part, and what is to be done next.  Not its business: how entries are
- * fetched (learner/catchup.c), how a snapshot is loaded (learner/snapshot_load.c), what is behind
+ * fetched (learner/catchup.c), how a snapshot is loaded (snapshot/load.c), what is behind
  * each of the other calls.  An error of any of them is logged, and the process goes on.
  *
  * States, of the process:
@@ -15,7 +15,7 @@
  *	stuck		the slot after the watermark cannot be applied here; retried with
  *				back-off, and said in the log and in paxos.status, until it succeeds
  *				or its command is failed (learner/failure.c).
- *				Among the reasons: indexes that may be out of order (tables/library.c)
+ *				Among the reasons: indexes that may be out of order (indexes/library.c)
  *
  * A crash of this process alone loses results that were committed and not yet
  * delivered: their sessions' outcome is unknown, and the next life says so
@@ -42,8 +42,6 @@
 #include "acceptor/memory.h"
 #include "acceptor/node.h"
 #include "acceptor/truncate.h"
-#include "apply/access_method.h"
-#include "apply/pending_index.h"
 #include "apply/verify.h"
 #include "base/alarm.h"
 #include "base/clusters.h"
@@ -53,23 +51,25 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/worker.h"
-#include "deparse/suspect.h"
+#include "convert/access_method.h"
+#include "ddl/deparse/suspect.h"
+#include "indexes/library.h"
+#include "indexes/pending_apply.h"
+#include "indexes/time_zones.h"
 #include "learner/catchup.h"
 #include "learner/failure.h"
 #include "learner/learner.h"
-#include "learner/parallel_apply.h"
 #include "learner/slots.h"
-#include "learner/snapshot_load.h"
-#include "learner/snapshot_source.h"
 #include "learner/state.h"
-#include "learner/witness_roles.h"
-#include "replicated/held.h"
+#include "parallel_apply/leader.h"
 #include "replicated/parts.h"
+#include "roles/witness.h"
 #include "session/doomed.h"
 #include "session/queue.h"
 #include "session/running_command.h"
-#include "tables/library.h"
-#include "tables/time_zones.h"
+#include "snapshot/load.h"
+#include "snapshot/source.h"
+#include "table_locks/held.h"
 
 #define IDLE_LOOK_MS 1000   /* no cluster, or newly come: look again */
 #define NEWCOMER_LOOK_MS 50 /* has the leader come? */
@@ -637,7 +637,7 @@ look_for_others(void)
 }
 
 /*
- * Definitions from before there was a rule for them (command/portable.c), and what was computed
+ * Definitions from before there was a rule for them (values/portable.c), and what was computed
  * with other time zone rules: looked at when this process begins, and as long as there is some.
  */
 static void

@@ -70,11 +70,10 @@
 #include "acceptor/transition.h"
 #include "base/clusters.h"
 #include "base/compat.h"
+#include "base/idle_node.h"
 #include "base/settings.h"
 #include "base/shmem.h"
-#include "base/idle_node.h"
 #include "base/worker.h"
-#include "locks/manager.h"
 #include "net/connection.h"
 #include "proposer/configure.h"
 #include "proposer/core_events.h"
@@ -87,10 +86,11 @@
 #include "proposer/peer_events.h"
 #include "proposer/proposer.h"
 #include "proposer/split_brain.h"
+#include "row_locks/manager.h"
 #include "session/group_commit.h"
-#include "session/lock_bypass.h"
 #include "session/mailbox.h"
 #include "session/queue.h"
+#include "table_locks/bypass.h"
 
 /* How often an idle proposer looks whether there is a cluster now. */
 #define IDLE_LOOK_MS 3000

@@ -5,7 +5,7 @@
  * The table has a row from the slot of paxos_replicate_database() to that of
  * paxos_unreplicate_database().  It follows from the log, and is part of a snapshot.  It is the only
  * such state that a witness keeps, because a witness must tell clients to go elsewhere
- * (hooks/read_only_report.c).  What the row means for sessions is in hooks/database_defaults.c.
+ * (reads/read_only_report.c).  What the row means for sessions is in hooks/database_defaults.c.
  *
  * Every transaction asks, so each process caches the answer, and every change of the table sends a
  * relcache invalidation.  Nobody locks the table against readers: a login reads it.
@@ -27,7 +27,7 @@
 #include "base/shmem.h"
 #include "core/px_table.h"
 #include "replicated/database.h"
-#include "replicated/role.h"
+#include "roles/replicated.h"
 #include "tables/table.h"
 
 /* PaxosDdlOp.sql of the command. */

@@ -3,8 +3,8 @@
  *	  The form in which the values of a consensus table's row are stored.
  *
  * A row must fit into its indexes on all nodes or on none, so its compression cannot be left to the session's settings
- * (apply/index_entry.c).  The access method sees to that for most rows (locks/access_method.c).  Rows that are written
- * like those of a system catalog do not pass it (replicated/kv_version.c).
+ * (indexes/entry.c).  The access method sees to that for most rows (row_locks/access_method.c).  Rows that are written
+ * like those of a system catalog do not pass it (feed/kv_version.c).
  *
  * No state beside the hook.
  */

@@ -21,15 +21,15 @@
 
 #include "base/clusters.h"
 #include "base/settings.h"
-#include "replicated/change.h"
-#include "replicated/kv_version.h"
+#include "feed/catalog.h"
+#include "feed/kv_version.h"
+#include "feed/record.h"
 #include "replicated/parts.h"
 #include "replicated/turn.h"
 #include "replicated/watermark.h"
 #include "replicated/window.h"
 #include "session/doomed.h"
 #include "session/queue.h"
-#include "tables/change_feed.h"
 #include "tables/number.h"
 #include "tables/table.h"
 

@@ -67,7 +67,7 @@ extern void paxos_doomed_decided(void);
 /* That command has failed, so it is no reason against a retry after all. */
 extern void paxos_doomed_had_no_effect(void);
 
-/* The running transaction has begun on a node that may have lacked acknowledged DDL (hooks/transparent_read.c). */
+/* The running transaction has begun on a node that may have lacked acknowledged DDL (reads/transparent_read.c). */
 extern bool paxos_began_behind;
 
 /* For ereport(): 57P03, because such a transaction has met that DDL. */

@@ -3,7 +3,7 @@
  *	  Which nodes are fit to hold locks and sequences, as far as this node knows (protocol.md § 6.6).
  *
  * The leader judges (core/px_fitness.c), and tells all nodes with its appointments of the lock manager
- * (locks/manager.c).  Row locks, table locks, sequences, waits for the learner and monitoring all ask here.  A
+ * (row_locks/manager.c).  Row locks, table locks, sequences, waits for the learner and monitoring all ask here.  A
  * cluster that uses neither locks nor ordered sequences judges nobody, and all its nodes count as fit.
  *
  * Being unfit for a moment is no error: sessions wait, for paxos.statement_timeout at most.

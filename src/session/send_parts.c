@@ -2,7 +2,7 @@
  * send_parts.c
  *	  Rows on their way into the log, in parts, where a session sends them: those of a write
  *	  set (writeset/propose.c), and those of a table that becomes a consensus table
- *	  (ddl/become.c).
+ *	  (convert/become.c).
  *
  * Owns: how a row is described; how much of them is held in memory before it is sent.  Not
  * its business: which rows, and in what order; what becomes of parts (replicated/parts.c).
@@ -26,18 +26,18 @@
 #include "utils/syscache.h"
 
 #include "base/compat.h"
-#include "base/trial.h"
 #include "command/command.h"
 #include "command/compress.h"
 #include "command/result.h"
-#include "command/value_check.h"
-#include "command/value_text.h"
+#include "ddl/trial/trial.h"
 #include "session/send_parts.h"
 #include "session/wait.h"
 #include "tables/origin_only.h"
 #include "tables/parsed_text.h"
 #include "tables/setting_use.h"
 #include "tables/table.h"
+#include "values/value_check.h"
+#include "values/value_text.h"
 
 uint64
 paxos_part_new_set(void)

@@ -2,7 +2,7 @@
  * send_parts.h
  *	  Rows on their way into the log, in parts, where a session sends them: those of a write
  *	  set (writeset/propose.c), and those of a table that becomes a consensus table
- *	  (ddl/become.c).
+ *	  (convert/become.c).
  */
 #ifndef PAXOS_SESSION_SEND_PARTS_H
 #define PAXOS_SESSION_SEND_PARTS_H
@@ -13,7 +13,7 @@
 #include "utils/relcache.h"
 
 #include "command/command.h"
-#include "command/row_size.h"
+#include "values/row_size.h"
 
 /* No set has more of them: before version 4, and since. */
 #define PAXOS_MAX_PARTS_1_1 8192

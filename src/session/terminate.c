@@ -24,7 +24,7 @@
 
 #include "session/terminate.h"
 
-/* keeper/deadline.c uses SIGRTMIN. */
+/* leases/deadline.c uses SIGRTMIN. */
 #define DROP_SIGNAL (SIGRTMIN + 1)
 
 static bool

@@ -24,7 +24,7 @@
  * gets the row first.  While it loads a snapshot, only ordinary roles are ended.  So they are between slots, where the learner
  * has no timeout, once it has waited too long.  Sessions of other databases never are.
  *
- * The NOTIFY lock is exempt, because the wait for it has a bound (writeset/notify.c).  Its holder is any committing
+ * The NOTIFY lock is exempt, because the wait for it has a bound (notify/commit_lock.c).  Its holder is any committing
  * session of the server, and a cancel would end that session's wait for a synchronous standby.
  *
  * State: the sessions that were found recently, and the turn that was seen last.
@@ -54,13 +54,13 @@
 #include "base/own_objects.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "ddl/catalog/cascade.h"
 #include "session/doomed.h"
 #include "session/queue.h"
 #include "session/terminate.h"
 #include "session/unblock.h"
 #include "session/watchdog.h"
 #include "session/yield.h"
-#include "tables/cascade.h"
 #include "tables/table.h"
 
 /* A session that keeps blocking for this long is terminated.  One that has stopped for this long is forgotten. */
@@ -253,7 +253,7 @@ check_relation_lock(const LockInstanceData *lock, px_usec now)
 		is_trusted(pid))
 		return;
 
-	/* DDL on a foreign key to paxos.session does (writeset/session_row.c). */
+	/* DDL on a foreign key to paxos.session does (leases/session_row.c). */
 	may_lock_briefly = table == paxos_internal_relid("session");
 	blocker = remember(
 		(Blocker){pid, may_lock_briefly ? PaxosLockTransaction(lock) : InvalidLocalTransactionId},

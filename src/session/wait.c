@@ -34,9 +34,9 @@
 #include "base/shmem.h"
 #include "command/compress.h"
 #include "session/cells.h"
-#include "session/group_commit.h"
 #include "session/doomed.h"
 #include "session/fitness.h"
+#include "session/group_commit.h"
 #include "session/late_cancel.h"
 #include "session/wait.h"
 #include "session/wait_state.h"
@@ -443,7 +443,7 @@ take_answer(int number, Submitted what, const pg_uuid_t *request_id, Size *resul
 	reply = cell->reply;
 	if (reply == PAXOS_REPLY_RESULT)
 	{
-		/* write sets have no effect yet, and a definition may begin anew (ddl/retry.c) */
+		/* write sets have no effect yet, and a definition may begin anew (ddl/origin/retry.c) */
 		paxos_command_decided = what == COMMAND;
 		if (paxos_command_decided)
 			paxos_doomed_decided();

@@ -16,7 +16,7 @@
  * would never find a busy table so, however many are ended.)  Sessions that wait for the log hold no
  * lock on a consensus table (session/queue.h), so none of them is hit.  What cannot
  * be ended, a prepared transaction, makes an error of the surroundings: the slot
- * is tried again, with an alarm.  The sender of a snapshot is waited for (session/sender_locks.c).
+ * is tried again, with an alarm.  The sender of a snapshot is waited for (snapshot/sender_locks.c).
  *
  * The learner and parallel apply workers call this, and session/unblock.c on the learner's behalf.  No state.
  */
@@ -48,13 +48,13 @@
 #include "base/stand_aside.h"
 #include "session/blockers.h"
 #include "session/doomed.h"
-#include "session/lock_bypass.h"
 #include "session/row_handover.h"
-#include "session/sender_locks.h"
 #include "session/terminate.h"
 #include "session/wake.h"
 #include "session/watchdog.h"
 #include "session/yield.h"
+#include "snapshot/sender_locks.h"
+#include "table_locks/bypass.h"
 #include "tables/table.h"
 
 bool (*paxos_yield_spares)(const PGPROC *proc) = NULL;
@@ -340,7 +340,7 @@ paxos_end_transaction_in_the_way(TransactionId xid)
 }
 
 /*
- * DDL in a transaction block locks paxos.session for a moment only (writeset/session_row.c), and excludes other such
+ * DDL in a transaction block locks paxos.session for a moment only (leases/session_row.c), and excludes other such
  * DDL by an object lock.  Everybody would wait behind a request in the table's queue, so it waits for the present
  * holders outside of the queue.
  */

@@ -7,7 +7,7 @@
 
 #include "nodes/pg_list.h"
 
-#include "base/inner_types.h"
+#include "values/inner_types.h"
 
 /*
  * The first type within this one that PostgreSQL's generic operators for rows and arrays could not handle, or InvalidOid.

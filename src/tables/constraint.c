@@ -3,7 +3,7 @@
  *	  The constraints of a table, as the catalog has them.
  *
  * Not its business: what they mean for the cluster (tables/foreign_key.c), and their text
- * (deparse/table.c).
+ * (ddl/deparse/table.c).
  *
  * No state.
  */

@@ -24,7 +24,7 @@ extern bool paxos_constraint_has_index(Oid relid, const char *name);
 extern bool paxos_constraint_is_derived(const FormData_pg_constraint *con);
 extern bool paxos_constraint_name_is_derived(Oid relid, const char *name);
 
-/* Has the table a constraint of this name, other than a derived key, which gives way (apply/derived_key.c)? */
+/* Has the table a constraint of this name, other than a derived key, which gives way (ddl/apply/derived_key.c)? */
 extern bool paxos_constraint_name_is_taken(Oid relid, const char *name);
 
 #endif /* PAXOS_TABLES_CONSTRAINT_H */

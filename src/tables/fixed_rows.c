@@ -45,14 +45,14 @@
 #include "base/error.h"
 #include "base/invalidation.h"
 #include "base/stand_aside.h"
-#include "command/value_check.h"
-#include "command/value_text.h"
+#include "ddl/catalog/stored_tree.h"
 #include "tables/fixed_rows.h"
 #include "tables/origin_only.h"
 #include "tables/range_difference.h"
 #include "tables/setting_use.h"
-#include "tables/stored_tree.h"
 #include "tables/table.h"
+#include "values/value_check.h"
+#include "values/value_text.h"
 
 typedef struct Uses
 {

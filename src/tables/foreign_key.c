@@ -14,10 +14,10 @@
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
+#include "ddl/catalog/object_use.h"
 #include "tables/constraint.h"
 #include "tables/foreign_key.h"
 #include "tables/inheritance.h"
-#include "tables/object_use.h"
 
 /* ------------------------------------------------------------------
  * Where a statement is issued

@@ -17,9 +17,9 @@
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
+#include "sequences/catalog.h"
 #include "tables/constraint.h"
 #include "tables/inheritance.h"
-#include "tables/sequence.h"
 #include "tables/table.h"
 
 /* CONSTRAINT_NOTNULL: tables have such rows from PostgreSQL 18 on. */

@@ -1,6 +1,6 @@
 /*
  * normalize.c
- *	  A row is stored as other nodes will read it from its text (command/normal_value.c).
+ *	  A row is stored as other nodes will read it from its text (values/normal_value.c).
  *
  * Only the access method sees every row, and by then the executor has checked it.  So if a value changes, the generated
  * columns that use it and the table's constraints are evaluated again.  Only the executor knows which policies and domain constraints it
@@ -29,12 +29,12 @@
 
 #include "base/stand_aside.h"
 #include "base/subtransaction.h"
-#include "command/normal_value.h"
-#include "command/value_check.h"
 #include "tables/inheritance.h"
 #include "tables/normalize.h"
 #include "tables/origin_only.h"
 #include "tables/readable.h"
+#include "values/normal_value.h"
+#include "values/value_check.h"
 
 static void
 replace_value(TupleTableSlot *row, int attnum, Datum value, bool isnull)

@@ -6,7 +6,7 @@
  * it at which it was made; a change of its definition is numbered in the same way.  A transaction
  * that makes a table needs the number at once, for its rows and for its next definition, and has no
  * slot before it commits.  So PAXOS_OPEN_SLOT stands for it, and the place is that among the
- * definitions of the transaction (ddl/transaction.c).
+ * definitions of the transaction (ddl/origin/transaction.c).
  *
  * Owns: what is open, and putting the slot in.  That happens at the same point on all nodes: behind
  * the verdict, whose keys are made of the numbers as they travelled, and before anything that

@@ -7,10 +7,10 @@
  * evaluate them in three places, and are kept from that:
  *
  *	keyed operations	the table takes none (tables/restriction.c)
- *	ALTER TABLE			the origin validates or rewrites the rows (ddl/rewrite.c)
- *	snapshots			the rows are loaded as they come (apply/origin_only.c)
+ *	ALTER TABLE			the origin validates or rewrites the rows (ddl/origin/rewrite.c)
+ *	snapshots			the rows are loaded as they come (ddl/apply/origin_only.c)
  *
- * So are those that may *vary* between nodes, such as exp() (command/portable.c).  But older versions have accepted
+ * So are those that may *vary* between nodes, such as exp() (values/portable.c).  But older versions have accepted
  * some of these, and evaluate them on every node.  Commands and snapshots of those versions keep that meaning, and so
  * do keyed operations.  Only a replicated database accepts new ones that vary, and rejects keyed operations on them.
  *
@@ -51,16 +51,16 @@
 #include "utils/typcache.h"
 
 #include "base/compat.h"
-#include "command/contrib.h"
-#include "command/expression_rules.h"
-#include "command/portable.h"
+#include "ddl/bindings/reparse.h"
+#include "ddl/catalog/object.h"
+#include "ddl/catalog/stored_tree.h"
+#include "gate/function_catalog.h"
+#include "gate/function_rules.h"
 #include "tables/composite.h"
-#include "tables/function_catalog.h"
-#include "tables/function_rules.h"
-#include "tables/object.h"
 #include "tables/origin_only.h"
-#include "tables/reparse.h"
-#include "tables/stored_tree.h"
+#include "values/contrib.h"
+#include "values/expression_rules.h"
+#include "values/portable.h"
 
 static bool
 is_replicated(Oid function, void *context)
@@ -265,7 +265,7 @@ paxos_converts_to_origin_only(Node *expr)
 	return any_is_origin_only(types);
 }
 
-/* PostgreSQL inlines those that cast to text.  So it can users' functions, which have their own rules (tables/index_code.c). */
+/* PostgreSQL inlines those that cast to text.  So it can users' functions, which have their own rules (gate/index_code.c). */
 static bool
 stays_mutable(Oid function, void *context)
 {

@@ -18,7 +18,7 @@
 #include "commands/trigger.h"
 #include "utils/rel.h"
 
-#include "tables/matview.h"
+#include "ddl/catalog/matview.h"
 #include "tables/own_triggers.h"
 #include "tables/table.h"
 

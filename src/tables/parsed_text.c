@@ -4,7 +4,7 @@
  *
  * Every node evaluates an index on (raw::jsonb ->> 'id'), although the JSON value is never stored.
  * PostgreSQL offers no hook around the cast, so its argument is evaluated separately and checked
- * against the nesting limit (command/nesting.c).
+ * against the nesting limit (values/nesting.c).
  *
  * The check misses text that only a partition key or a domain constraint parses, and text behind a condition that
  * would raise an error if PostgreSQL did not simplify it away.
@@ -31,13 +31,13 @@
 
 #include "base/error.h"
 #include "base/invalidation.h"
-#include "base/pending_index.h"
 #include "base/subtransaction.h"
-#include "command/nesting.h"
-#include "command/portable.h"
+#include "ddl/catalog/stored_tree.h"
+#include "indexes/pending.h"
 #include "tables/origin_only.h"
 #include "tables/parsed_text.h"
-#include "tables/stored_tree.h"
+#include "values/nesting.h"
+#include "values/portable.h"
 
 /* Indexed by OID modulo its size; a collision costs another look at the catalogs. */
 static Oid parses_nothing[256];

@@ -14,7 +14,7 @@
 #define PAXOS_PARSED_BY_OTHERS 0x02    /* CHECK constraints and indexes */
 #define PAXOS_PARSED_BY_ANY (PAXOS_PARSED_BY_GENERATED | PAXOS_PARSED_BY_OTHERS)
 
-/* What they parse, as a new list of PaxosParsedArgument (command/nesting.h).  Usually NIL. */
+/* What they parse, as a new list of PaxosParsedArgument (values/nesting.h).  Usually NIL. */
 extern List *paxos_parsed_arguments(Relation rel, int by);
 
 /* Raises 54001 if one of the arguments, evaluated over the row, is nested too deeply. */

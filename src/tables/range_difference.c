@@ -7,7 +7,7 @@
  * even float8mi() and the function of numrange can overflow.
  *
  * The result only decides on which page an entry goes, and PostgreSQL takes a meaningless one for zero.  The same is done
- * here with a data exception of a function in C.  Other functions must belong to a superuser (tables/index_code.c).
+ * here with a data exception of a function in C.  Other functions must belong to a superuser (gate/index_code.c).
  *
  * State: the calls that have been replaced in the type cache, which keeps them for the life of the process.
  */
@@ -22,10 +22,10 @@
 #include "utils/rel.h"
 #include "utils/typcache.h"
 
-#include "tables/function_catalog.h"
+#include "ddl/catalog/stored_tree.h"
+#include "gate/function_catalog.h"
 #include "tables/range_difference.h"
 #include "tables/setting_use.h"
-#include "tables/stored_tree.h"
 
 /* The caller holds buffer locks, so there is no subtransaction, and the counters that an error resets are restored. */
 static Datum

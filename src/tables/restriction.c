@@ -22,7 +22,7 @@
 #include "utils/syscache.h"
 
 #include "base/settings.h"
-#include "tables/index_code.h"
+#include "gate/index_code.h"
 #include "tables/origin_only.h"
 #include "tables/restriction.h"
 #include "tables/table.h"

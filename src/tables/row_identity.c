@@ -24,11 +24,11 @@
 #include "utils/rel.h"
 
 #include "base/digest.h"
-#include "base/pending_index.h"
-#include "command/row_key.h"
-#include "command/value_text.h"
+#include "indexes/pending.h"
 #include "tables/origin_only.h"
 #include "tables/row_identity.h"
+#include "values/row_key.h"
+#include "values/value_text.h"
 
 struct PaxosIdentity
 {

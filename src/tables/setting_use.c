@@ -4,7 +4,7 @@
  *
  * PostgreSQL declares quote_ident() and the output functions of bytea, floats and geometric types IMMUTABLE, and takes
  * XML constructors to be so.  Extensions do the same with functions that print a row, such as hstore().  Functions that
- * are not written in C have fixed settings of their own (hooks/index_function.c), unless they are inlined.
+ * are not written in C have fixed settings of their own (gate/index_function.c), unless they are inlined.
  *
  * No state.
  */
@@ -28,10 +28,10 @@
 #include "utils/syscache.h"
 #include "utils/xml.h"
 
+#include "ddl/catalog/stored_tree.h"
+#include "gate/function_catalog.h"
 #include "tables/composite.h"
-#include "tables/function_catalog.h"
 #include "tables/setting_use.h"
-#include "tables/stored_tree.h"
 
 /* ---- values ---- */
 
@@ -269,7 +269,7 @@ of_call(Oid function, List *args, Search *search)
 			search->trees = lappend(search->trees, stringToNode(TextDatumGetCString(defaults)));
 		}
 
-		/* The rules for such a body allow no other dependence (tables/function_rules.c). */
+		/* The rules for such a body allow no other dependence (gate/function_rules.c). */
 		if (is_inlined)
 			return settings | PAXOS_USES_WHEN_INLINED;
 		prints_rows = paxos_function_is_compiled(function);

@@ -5,7 +5,7 @@
  *
  * A command names its table by a number that is the same on every node: slot and
  * position of the CREATE TABLE.  paxos.tables maps it to the relation of this
- * node; it is changed only by applying the log (ddl/table.c).  Here it is read
+ * node; it is changed only by applying the log (ddl/origin/table.c).  Here it is read
  * and cached, in the learner and in sessions alike.
  *
  * Whether a relation with rows is a consensus table at all is said by its access
@@ -48,8 +48,8 @@
 #include "base/own_scan.h"
 #include "base/settings.h"
 #include "base/stand_aside.h"
-#include "base/trial.h"
-#include "tables/owned_sequence.h"
+#include "ddl/trial/trial.h"
+#include "sequences/owned_catalog.h"
 #include "tables/table.h"
 
 /* ------------------------------------------------------------------

@@ -9,7 +9,7 @@
  *	  FUNCTION IF EXISTS.  Where there is nothing to do, nothing is changed.  So these count when
  *	  they have made, altered or dropped something.
  *	- A dump makes a sequence, then gives it to a column, by which it becomes one that each node has
- *	  (ddl/sequence.c).  So a sequence that the transaction has made counts at its commit, if it
+ *	  (sequences/origin.c).  So a sequence that the transaction has made counts at its commit, if it
  *	  still belongs to nobody.
  *
  * Owns: these two.  Not its business: statements that go through the log, which have been taken out

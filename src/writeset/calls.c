@@ -3,7 +3,7 @@
  *	  Does a query call functions that may read or write consensus tables?
  *
  * Owns: the marks that a plan bears if so.  Not its business: what is done with such a statement
- * (hooks/read_consistency.c waits before its snapshot, writeset/repeat.c carries it out again).
+ * (reads/read_consistency.c waits before its snapshot, writeset/repeat.c carries it out again).
  *
  * It is found out when the query is planned, for afterwards functions are all over the plan, and
  * those in SQL may have been inlined.  And always, for the plan may be kept, and executed under

@@ -12,10 +12,10 @@
  * the set is put together, by its key, as this transaction sees it last: there or not, and how.  So
  * the order in which triggers fire does not matter, savepoints are easy, and large rows cost nothing
  * before the commit.
- * Besides, the keys (command/row_key.h) of every row before and after each change: by them the
+ * Besides, the keys (values/row_key.h) of every row before and after each change: by them the
  * set is judged.
  *
- * Rows that were locked without being changed (writeset/row_lock.c) are in the set by their
+ * Rows that were locked without being changed (row_locks/locking_clause.c) are in the set by their
  * key and the lock's strength; so are tables that were locked as a whole.  A
  * transaction that has locked, and changed nothing, goes through the log all the same:
  * it is told at its COMMIT whether nobody else changed what it had locked.
@@ -24,7 +24,7 @@
  * in which they were made, and those of a subtransaction (and of its own, which have higher
  * numbers) are at the end when it is rolled back.
  *
- * Definitions that the transaction changes (ddl/transaction.c) stand among its changes, as steps: what
+ * Definitions that the transaction changes (ddl/origin/transaction.c) stand among its changes, as steps: what
  * was captured before one goes with it, and a row that is changed again behind it is captured again.
  *
  * What is captured beyond some ten thousand rows goes to temporary files (writeset/spill.c).
@@ -74,24 +74,24 @@
 #include "base/error.h"
 #include "base/require.h"
 #include "base/settings.h"
-#include "base/trial.h"
 #include "command/command.h"
-#include "command/row_key.h"
-#include "locks/access_method.h"
+#include "ddl/catalog/object.h"
+#include "ddl/trial/trial.h"
+#include "feed/subscription.h"
+#include "indexes/library.h"
+#include "leases/fence.h"
+#include "leases/lease_keys.h"
 #include "replicated/stored_form.h"
+#include "row_locks/access_method.h"
 #include "session/doomed.h"
-#include "tables/library.h"
 #include "tables/number.h"
-#include "tables/object.h"
 #include "tables/own_triggers.h"
-#include "tables/subscription.h"
 #include "tables/table.h"
+#include "values/row_key.h"
 #include "writeset/capture.h"
 #include "writeset/commit.h"
 #include "writeset/cursor_locks.h"
-#include "writeset/fence.h"
 #include "writeset/keyless.h"
-#include "writeset/lease_keys.h"
 #include "writeset/moved_rows.h"
 #include "writeset/spill.h"
 
@@ -1153,7 +1153,7 @@ require_check(const PaxosCaptureTable *t)
 				 errdetail("Its deferrable constraints would not be checked.")));
 }
 
-/* The owner rows of a subscription are written without triggers (tables/subscription.c). */
+/* The owner rows of a subscription are written without triggers (feed/subscription.c). */
 static void
 capture_owner_rows(int table, const TriggerData *data)
 {

@@ -17,8 +17,8 @@
 #include "utils/relcache.h"
 
 #include "command/command.h"
-#include "command/row_key.h"
 #include "tables/row_identity.h"
+#include "values/row_key.h"
 #include "writeset/spill.h"
 
 /* Is the transaction one? */
@@ -58,7 +58,7 @@ extern void paxos_writeset_proposes(Oid relid, TupleTableSlot *row);
 /* It has locked this row, of a table announced so. */
 extern void paxos_writeset_row_lock(Oid relid, TupleTableSlot *row, PaxosHold hold);
 
-/* From now on, every lock on a row of that table counts (writeset/row_lock.c). */
+/* From now on, every lock on a row of that table counts (row_locks/locking_clause.c). */
 extern void paxos_writeset_want_all_locks(Oid relid);
 extern bool paxos_writeset_wants_all_locks(Oid relid);
 
@@ -136,7 +136,7 @@ typedef struct PaxosCaptureTable
 	TupleDesc key_desc;
 	PaxosIdentity *identity; /* NULL if it has a primary key */
 	bool identifies;         /* existing rows have been changed or locked by that */
-	List *lease_keys;        /* writeset/lease_keys.c */
+	List *lease_keys;        /* leases/lease_keys.c */
 } PaxosCaptureTable;
 
 /* In a table without a primary key.  What stood there before another TRUNCATE has gone. */
@@ -191,9 +191,9 @@ typedef struct PaxosCaptureStep
 	Size bytes; /* what it takes in a command */
 	PaxosSetStep step;
 	CommandId command;            /* the first one whose changes are not in it */
-	const PaxosDdlOp *name_parts; /* of DDL (tables/name_parts.c), else NULL */
-	struct PaxosStepRole *role;   /* of DDL (writeset/step_role.c), or NULL */
-	const char *rebuilt_calls;    /* of DDL (ddl/rebuilt_calls.c), or NULL */
+	const PaxosDdlOp *name_parts; /* of DDL (ddl/catalog/name_parts.c), else NULL */
+	struct PaxosStepRole *role;   /* of DDL (privileges/step_role.c), or NULL */
+	const char *rebuilt_calls;    /* of DDL (ddl/bindings/rebuilt_calls.c), or NULL */
 } PaxosCaptureStep;
 
 typedef struct PaxosCaptureHeld
@@ -239,7 +239,8 @@ typedef struct PaxosCapture
 	PaxosCaptureStep *steps;
 	int n_held;
 	int held_room;
-	PaxosCaptureHeld *held; /* tables that others do not change until it ends (replicated/held.c) */
+	PaxosCaptureHeld
+		*held; /* tables that others do not change until it ends (table_locks/held.c) */
 } PaxosCapture;
 
 /* Of the running transaction; NULL: nothing has been captured. */
@@ -264,7 +265,7 @@ extern uint16 paxos_capture_held(uint8 what);
 extern int paxos_capture_truncations(int table);
 
 /*
- * A definition is about to be changed (ddl/transaction.c): the transaction's set, which takes it, and
+ * A definition is about to be changed (ddl/origin/transaction.c): the transaction's set, which takes it, and
  * to which steps can be added.  It has been: what rows of the table are known by is looked up anew.
  */
 extern PaxosCapture *paxos_capture_defines(void);

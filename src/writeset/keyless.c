@@ -28,8 +28,8 @@
 
 #include "base/compat.h"
 #include "base/error.h"
-#include "base/inner_types.h"
 #include "session/send_parts.h"
+#include "values/inner_types.h"
 #include "writeset/keyless.h"
 #include "writeset/moved_rows.h"
 

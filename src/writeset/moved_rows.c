@@ -19,7 +19,7 @@
 #include "miscadmin.h"
 #include "utils/snapmgr.h"
 
-#include "locks/access_method.h"
+#include "row_locks/access_method.h"
 #include "writeset/moved_rows.h"
 
 static bool

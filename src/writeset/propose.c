@@ -31,7 +31,7 @@
  * A set that is too large for one command is proposed in parts (replicated/parts.c), each
  * put together while the one before is on its way, and sent when that is applied: no node holds all
  * of it in memory, and others' commands come between.  Such a set counts as a change of its tables as wholes.
- * A heavy set is announced first, and proposed when the other nodes have applied it (writeset/parallel_apply.c).
+ * A heavy set is announced first, and proposed when the other nodes have applied it (parallel_apply/origin.c).
  *
  * base is the applied watermark when the set is proposed, not when the transaction
  * began: what was applied in between has not touched a row this transaction has
@@ -69,7 +69,6 @@
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
-#include "apply/sequence_follow.h"
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/next_row.h"
@@ -77,45 +76,46 @@
 #include "base/shmem.h"
 #include "command/command.h"
 #include "command/result.h"
-#include "command/value_text.h"
-#include "locks/access_method.h"
-#include "locks/transaction.h"
-#include "replicated/change.h"
+#include "feed/capture.h"
+#include "feed/catalog.h"
+#include "feed/kv_version.h"
+#include "feed/record.h"
+#include "leases/advisory_fence.h"
+#include "leases/fence.h"
+#include "leases/lease_keys.h"
+#include "notify/capture.h"
+#include "notify/commit_lock.h"
+#include "parallel_apply/origin.h"
 #include "replicated/history.h"
-#include "replicated/kv_version.h"
 #include "replicated/parts.h"
 #include "replicated/set_index.h"
 #include "replicated/turn.h"
 #include "replicated/watermark.h"
 #include "replicated/window.h"
+#include "row_locks/access_method.h"
+#include "row_locks/queue.h"
+#include "row_locks/transaction.h"
+#include "sequences/follow.h"
 #include "session/doomed.h"
 #include "session/hot_rows.h"
 #include "session/queue.h"
 #include "session/row_handover.h"
 #include "session/send_parts.h"
 #include "session/wait.h"
-#include "tables/change_feed.h"
+#include "table_locks/table_lock.h"
 #include "tables/parsed_text.h"
 #include "tables/table.h"
-#include "writeset/advisory_fence.h"
+#include "values/value_text.h"
 #include "writeset/beside.h"
 #include "writeset/capture.h"
-#include "writeset/change_feed.h"
 #include "writeset/commit.h"
 #include "writeset/cursor_locks.h"
-#include "writeset/fence.h"
 #include "writeset/keyless.h"
-#include "writeset/lease_keys.h"
 #include "writeset/moved_rows.h"
-#include "writeset/notifications.h"
-#include "writeset/notify.h"
 #include "writeset/on_commit.h"
-#include "writeset/parallel_apply.h"
 #include "writeset/propose.h"
 #include "writeset/referred.h"
-#include "writeset/row_queue.h"
 #include "writeset/spill.h"
-#include "writeset/table_lock.h"
 
 /* "Too old" is answered by another proposal; who is told so again and again has
  * another trouble. */

@@ -13,21 +13,21 @@
 #include "storage/proc.h"
 #include "utils/inval.h"
 
-#include "apply/loadable.h"
 #include "base/compat.h"
 #include "base/error.h"
 #include "command/command.h"
+#include "ddl/bindings/loadable.h"
+#include "ddl/bindings/resolution.h"
+#include "ddl/catalog/object.h"
+#include "ddl/catalog/object_use.h"
+#include "gate/index_code.h"
+#include "privileges/step_role.h"
 #include "replicated/turn.h"
 #include "session/wait.h"
-#include "tables/index_code.h"
 #include "tables/number.h"
-#include "tables/object.h"
-#include "tables/object_use.h"
-#include "tables/resolution.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
 #include "writeset/referred.h"
-#include "writeset/step_role.h"
 
 /* The last DDL that this node had applied when that transaction came to depend on all definitions. */
 static px_slot all_as_of = 0;

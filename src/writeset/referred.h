@@ -10,7 +10,7 @@
 
 /*
  * Error if what its definitions refer to has been changed by others since: no other node would carry
- * them out.  To be called behind the look at the base (ddl/transaction.c).
+ * them out.  To be called behind the look at the base (ddl/origin/transaction.c).
  */
 extern void paxos_define_check(const PaxosCapture *set);
 

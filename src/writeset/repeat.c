@@ -32,7 +32,7 @@
  *	- a user's code would run after it, or other work that can take long (writeset/alone.c).
  *
  * What an attempt does outside of its transaction happens at each of them: numbers of sequences,
- * dblink.  Advisory locks of the session are restored (keeper/advisory_undo.c).
+ * dblink.  Advisory locks of the session are restored (leases/advisory_undo.c).
  *
  * State: the statement at hand.  A crash does to it what it does to any transaction that commits.
  */
@@ -65,13 +65,13 @@
 #include "base/stand_aside.h"
 #include "command/command.h"
 #include "command/result.h"
-#include "command/value_text.h"
-#include "replicated/held.h"
 #include "replicated/turn.h"
 #include "session/doomed.h"
 #include "session/late_cancel.h"
 #include "session/wait.h"
+#include "table_locks/held.h"
 #include "tables/table.h"
+#include "values/value_text.h"
 #include "writeset/alone.h"
 #include "writeset/answer.h"
 #include "writeset/calls.h"
@@ -225,7 +225,7 @@ hand_over_measures(const QueryDesc *ran, const QueryDesc *shown)
 
 /*
  * The first one has the snapshot that the statement was given, for which it may have waited
- * (hooks/read_consistency.c).  Statistics of statements count the one that PostgreSQL knows, not its attempts:
+ * (reads/read_consistency.c).  Statistics of statements count the one that PostgreSQL knows, not its attempts:
  * those bear no query id.
  */
 static uint64

@@ -45,8 +45,8 @@
 #include "utils/rel.h"
 
 #include "base/compat.h"
-#include "command/value_text.h"
 #include "tables/table.h"
+#include "values/value_text.h"
 #include "writeset/capture.h"
 #include "writeset/serializable.h"
 

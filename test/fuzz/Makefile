@@ -52,7 +52,7 @@ $(COMMAND): build/%.o: $(SRC)/command/%.c $(HDR) Makefile | build
 	$(CLANG) $(FUZZ_CFLAGS) $(PG_CFLAGS) -c -o $@ $<
 
 EXPRESSION = build/expression_rules.o build/expression_read.o build/expression_write.o
-$(EXPRESSION): build/%.o: $(SRC)/command/%.c $(HDR) Makefile | build
+$(EXPRESSION): build/%.o: $(SRC)/values/%.c $(HDR) Makefile | build
 	$(CLANG) $(FUZZ_CFLAGS) $(PG_CFLAGS) -fno-pie -c -o $@ $<
 
 build/fuzz_command.o build/fuzz_answer.o build/fuzz_expr.o: build/%.o: %.c $(SRC)/proposer/message.c $(HDR) Makefile | build

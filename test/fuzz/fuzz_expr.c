@@ -1,7 +1,7 @@
 /*
  * fuzz_expr.c
  *	  Fuzz target: expressions over a row as they come in a command
- *	  (paxos_expr_decode() of src/command/expression_write.c).
+ *	  (paxos_expr_decode() of src/values/expression_write.c).
  *
  * What is read there is evaluated by the server's executor, which believes the
  * types of what it gets: a datum of another type is a wild pointer.  So what
@@ -30,8 +30,8 @@
 #include "utils/syscache.h"
 #include "utils/typcache.h"
 
-#include "command/expression_read.h"
-#include "command/expression_rules.h"
+#include "values/expression_read.h"
+#include "values/expression_rules.h"
 
 #include "../command/server.h"
 #include "fuzz.h"

@@ -401,7 +401,7 @@ tick(px_node n)
 	flush(n, 0);
 }
 
-/* ---- clients, as in src/ddl/nextval.c and src/locks/transaction.c ---- */
+/* ---- clients, as in src/sequences/nextval.c and src/row_locks/transaction.c ---- */
 
 static void
 append(Client *c, px_range_command command)

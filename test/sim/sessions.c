@@ -121,7 +121,7 @@ typedef struct Node
 	Phase phase;
 	int command, last; /* the commands it waits for */
 	px_usec sent, due, interval;
-	/* while its learner or keeper is busy (keeper/renew_ahead.c) */
+	/* while its learner or keeper is busy (leases/renew_ahead.c) */
 	px_usec busy_from, busy_until;
 	bool keeper_is_busy; /* and not the learner */
 	int ahead;           /* the beat that it looks for in the log; -1: none */

@@ -67,7 +67,7 @@ static const char *const owner_rights_query =
  * cluster, $2 the roles that are copied if they are missing, and $3 the replicated ones.
  *
  * A snapshot also grants roles to those that exist here.  It replaces the attributes of replicated roles, and their
- * memberships in each other and in predefined roles (apply/role.c).  That comes too late for a copied role.
+ * memberships in each other and in predefined roles (roles/apply.c).  That comes too late for a copied role.
  */
 static const char *const excess_rights_query =
 	"WITH RECURSIVE here AS (" RIGHTS_QUERY "),"

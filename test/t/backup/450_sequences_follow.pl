@@ -1,4 +1,4 @@
-# Every node moves its sequences past the numbers that it applies (src/apply/sequence_follow.c).
+# Every node moves its sequences past the numbers that it applies (src/sequences/follow.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,7 +1,7 @@
 # Recorded changes go when they are older than they are kept, on each node by itself.  Who has not read them
 # is told so, and misses nothing in silence.
 #
-# Fails without: the oldest position that is complete (refuse_gone() in changes/read.c).
+# Fails without: the oldest position that is complete (refuse_gone() in feed/read.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,7 +1,7 @@
 # NOTIFY in a transaction that changes consensus tables is heard on every node, once and in order,
 # however it is said; and neither the learner nor anybody else waits for it.
 #
-# Fails without: a process that notifies in place of the learner (apply/notify.c) ("a NOTIFY that hangs").
+# Fails without: a process that notifies in place of the learner (notify/apply.c) ("a NOTIFY that hangs").
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # Who follows a table, and comes back to a cluster that was made from a dump, is told to begin anew, also when its
-# log has passed the old position.  Without the mark in positions (tables/feed_position.c) changes are missed silently.
+# log has passed the old position.  Without the mark in positions (feed/position.c) changes are missed silently.
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# The keeper renews all leases of its node, so no role can make it read subscriptions without end (changes/retention.c).
+# The keeper renews all leases of its node, so no role can make it read subscriptions without end (feed/retention.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -8,7 +8,7 @@
 #	what no leader has taken is left for the next one (paxos_submit_and_leave) ("while nobody leads")
 #	a place whose caller has failed is tried again (take_place) ("while nobody leads")
 #	who closes the session of a connection that is to go with it ends that (paxos_kept_remove)
-#	a sweep takes no longer than a second (keeper/keeper.c) ("beats on")
+#	a sweep takes no longer than a second (leases/keeper.c) ("beats on")
 use strict;
 use warnings;
 use PaxosCluster;

@@ -6,7 +6,7 @@
 #	others end those of a silent node
 #	they do so only if its beat is still the same, and their own are decided: no majority, no end
 #	the keeper of a restarted server ends sessions of connections, and keeps the others
-#	nor does it begin to count anew: no judge takes a beat for an old one (beat() in keeper/keeper.c)
+#	nor does it begin to count anew: no judge takes a beat for an old one (beat() in leases/keeper.c)
 #	a node that cannot vouch for a session ends its connection, unless that is to stay
 #	nor can one that has been removed
 #	what is promised to a client is counted from the last proof (px_kept_left()) ("vouched")

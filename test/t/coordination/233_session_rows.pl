@@ -1,11 +1,11 @@
 # Rows that go with a session: a foreign key to paxos.session, and whoever has ended it deletes them
-# (keeper/sweep.c).
+# (leases/sweep.c).
 #
 # Fails without each of these:
 #	what refers to a session is deleted by the owner of its table
 #	what objects holds back its own session alone
 #	a foreign key cannot keep a session that has ended, and refers to nothing that an end or an unlock changes
-#		(parent_of() in ddl/foreign_key.c) ("only the number", "nor can")
+#		(parent_of() in ddl/origin/foreign_key.c) ("only the number", "nor can")
 #	deferred triggers fire with the sweep, and not as the keeper at its commit
 #	as many sessions as there may be wait when something objects to them
 #	a statement can open the session to which its row refers

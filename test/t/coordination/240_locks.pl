@@ -4,7 +4,7 @@
 #	a place counts only while its session lives
 #	who waits gets the lock although another node has become the keeper of the session
 #	a place is never made another one (a shared lock exclusive) by a second call, and keeps its token
-#	who has lost his place while his session lives takes another one (look() in keeper/lock_request.c) ("loses his place")
+#	who has lost his place while his session lives takes another one (look() in leases/lock_request.c) ("loses his place")
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,7 +1,7 @@
 # paxos.fence: a client that was paused, and has lost its lock without knowing, changes nothing any
 # more, neither in consensus tables nor in those of its own node.
 #
-# Fails without each of these (writeset/fence.c):
+# Fails without each of these (leases/fence.c):
 #	the row of the lock is locked, and not only looked at
 #	the set has the key of the session, which is checked at the base of every proposal
 #	the row is locked at the end, and not with the first statement, whose savepoint may be rolled back

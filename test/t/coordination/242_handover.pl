@@ -1,7 +1,7 @@
 # A lock goes from node to node: whoever waits sends nothing to the log and holds nothing of
 # PostgreSQL's, and the change of hands is the former holder's one command.
 #
-# Fails without: waiting in line (keeper/lock_request.c), which a look at the log would replace.
+# Fails without: waiting in line (leases/lock_request.c), which a look at the log would replace.
 use strict;
 use warnings;
 use PaxosCluster;

@@ -2,7 +2,7 @@
 # for a lock does not hold back vacuum for long.
 #
 # Fails without each of these:
-#	the place is given up on an error, and at the end of the process (give_up() in keeper/lock_request.c)
+#	the place is given up on an error, and at the end of the process (give_up() in leases/lock_request.c)
 #	who waits looks whether its client is there (paxos_session_waits()) ("a client that is gone")
 #	a place that is to stay is left alone
 #	nor is a lock given back that the session had before the call (held) ("is still its")

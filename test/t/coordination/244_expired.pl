@@ -1,11 +1,11 @@
 # What comes late gives no lock and takes none: a session that ends while it waits, the one that comes
 # after it on the same machine, a command that was thought lost.
 #
-# Fails without each of these (keeper/lock_request.c):
+# Fails without each of these (leases/lock_request.c):
 #	a token is returned only while the node vouches for the session
 #	who gives a place up names the call that he has seen there
 #	a place is taken on the condition that the session lives (make_request()) ("takes no place")
-# and in keeper/keeper.c
+# and in leases/keeper.c
 #	a client's silence ends its session on the condition that no other node keeps it since (add_end()) ("goes on there")
 use strict;
 use warnings;

@@ -1,7 +1,7 @@
 # Six clients on three nodes count in turn: each reads a number and writes the next one, under a lock.
 # Whoever holds it sees what the former holder wrote, so none is counted twice and nobody is told 40001.
 #
-# Fails without: a place holds its lock only when all before it have gone (replicated/lock_queue.c).
+# Fails without: a place holds its lock only when all before it have gone (leases/lock_queue.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,7 +1,7 @@
 # Who decides that a node is silent, and when: a judge whose word arrives late ends nothing, a node that
 # does not apply the log is silent although it speaks, and leaders that come and go only take their time.
 #
-# Fails without each of these (keeper/keeper.c):
+# Fails without each of these (leases/keeper.c):
 #	a node's sessions are ended on the condition that its beat is still the same (end_of_node()),
 #		and that it keeps them still (add_end())
 #	who got no result for a beat catches up before the next one (behind)

@@ -4,7 +4,7 @@
 # connection of it waits for another lock.
 #
 # Fails without: keepalives for a connection that has a session, and for one that waits in the name of a
-# session (look_after_client() in keeper/session.c).
+# session (look_after_client() in leases/session.c).
 use strict;
 use warnings;
 use File::Basename;

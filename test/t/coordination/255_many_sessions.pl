@@ -1,7 +1,7 @@
 # Thousands of sessions: what the process "paxos keeper" reads grows with what changes, not with how many
 # there are.  Rows are counted, on all nodes.
 #
-# Fails without each of these (keeper/keeper.c):
+# Fails without each of these (leases/keeper.c):
 #	rows of paxos.session are good until the table changes: sessions that are merely kept are not read
 #	between two readings there is a pause that grows with their size
 #	rows that are swept are looked up by their keys

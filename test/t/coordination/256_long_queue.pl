@@ -1,7 +1,7 @@
 # Many wait for one lock.  When it changes hands one process of each node wakes up, and not all who wait.
 # What is counted is how often they sleep.
 #
-# Fails without each of these (session/lock_wait.c):
+# Fails without each of these (leases/lock_wait.c):
 #	only the first in line is woken, whichever name the lock has
 #	who has the lock, or gives up, wakes the next
 use strict;

@@ -1,7 +1,7 @@
 # {"lock": token} among the conditions of paxos_txn(), and paxos.fence for functions like paxos_cas(): it
 # counts who holds the lock at the slot that decides, and not what the caller's node knows.
 #
-# Fails without: judging the condition at the slot (apply/keyed_row.c), for the node that is asked is behind.
+# Fails without: judging the condition at the slot (keyed/keyed_row.c), for the node that is asked is behind.
 use strict;
 use warnings;
 use PaxosCluster;

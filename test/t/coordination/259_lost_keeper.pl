@@ -1,7 +1,7 @@
 # A node with many sessions is lost.  They end one hundred at a time, so that other writers get their turn,
 # and all behind one beat or a few, so that it does not take longer than their time to live.
 #
-# Fails without each of these (keeper/keeper.c):
+# Fails without each of these (leases/keeper.c):
 #	it goes on while there are some; a command for each beat would take fifteen
 #	a command ends no more than END_AT_ONCE
 # Takes long.

@@ -1,4 +1,4 @@
-# A trigger cannot call a function whose write would survive the rollback of its statement (src/keyed/submit.c, src/keeper/sweeper.c).
+# A trigger cannot call a function whose write would survive the rollback of its statement (src/keyed/submit.c, src/leases/sweeper.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # One role's tables and triggers hold up neither the sessions of other roles nor any lock, with one free slot of
-# max_worker_processes or with none (keeper/sweep.c, keeper/sweep_jobs.c).
+# max_worker_processes or with none (leases/sweep.c, leases/sweep_jobs.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # A connection closes itself before its lease can expire, even if the keeper of its node is stopped
-# (keeper/deadline.c).  And a node renews long leases at once after a restart, however recently its machine was booted.
+# (leases/deadline.c).  And a node renews long leases at once after a restart, however recently its machine was booted.
 use strict;
 use warnings;
 use PaxosCluster;

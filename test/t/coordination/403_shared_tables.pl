@@ -1,5 +1,5 @@
 # No role can block or use up what the locks of other roles need: by uncommitted DDL that refers to paxos.session
-# (writeset/session_row.c), by locking the extension's tables (hooks/own_access.c), or by opening sessions (keeper/lease_table.c).
+# (leases/session_row.c), by locking the extension's tables (guard/own_access.c), or by opening sessions (leases/lease_table.c).
 use strict;
 use warnings;
 use PaxosCluster;

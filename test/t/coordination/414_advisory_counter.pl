@@ -1,7 +1,7 @@
 # A read-modify-write counter under pg_advisory_lock() (test/torture/advisory.c), while the node of
 # the holder is cut off for longer than its lease lives.  The long form is `make torture`.
 #
-# Fails without the fence (writeset/advisory_fence.c).
+# Fails without the fence (leases/advisory_fence.c).
 use strict;
 use warnings;
 use File::Basename;

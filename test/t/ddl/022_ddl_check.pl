@@ -1,5 +1,5 @@
 # What another node lacks to carry out a statement is said where it is issued,
-# before anything is sent (ddl/members.c): no learner gets stuck.  A node
+# before anything is sent (ddl/origin/members.c): no learner gets stuck.  A node
 # that is down, silent or full is not asked, and does not make DDL impossible.
 #
 # Fails without each of these:

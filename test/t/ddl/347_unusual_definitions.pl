@@ -10,7 +10,7 @@ my ($n1, $n2) = $c->nodes;
 my %app = (user => 'app');
 $_->sql('CREATE ROLE app LOGIN; CREATE ROLE reader; GRANT CREATE ON SCHEMA public TO app') for $c->nodes;
 
-# ---- A sequence that is older than the default privileges (src/ddl/kept_privileges.c)
+# ---- A sequence that is older than the default privileges (src/privileges/kept_privileges.c)
 $n1->sql($_, %app) for 'CREATE TABLE t (id int PRIMARY KEY) USING paxos', 'CREATE SEQUENCE s';
 $_->sql('ALTER DEFAULT PRIVILEGES FOR ROLE app GRANT SELECT ON SEQUENCES TO reader') for $c->nodes;
 $n1->sql('ALTER SEQUENCE s OWNED BY t.id', %app);
@@ -23,7 +23,7 @@ $n1->sql($_)
 is($n1->try($_)->{err}, '', $_) for 'CREATE INDEX ON parent ((x::jsonb))', 'ALTER TABLE parent ADD CHECK (parent IS NOT NULL) NO INHERIT';
 $n1->fails('ALTER TABLE parent ADD CHECK (x::jsonb IS NOT NULL)', '23514', qr/nested too deeply/, 'a constraint that the child inherits');
 
-# ---- Row triggers that would remain on partitions (src/ddl/trigger.c)
+# ---- Row triggers that would remain on partitions (src/ddl/origin/trigger.c)
 my $partitioned = <<'SQL';
 CREATE TABLE whole (id int PRIMARY KEY) PARTITION BY LIST (id);
 CREATE TABLE part PARTITION OF whole DEFAULT;
@@ -55,7 +55,7 @@ $n1->fails('CREATE OR REPLACE FUNCTION shown(e) RETURNS text IMMUTABLE STRICT RE
 PaxosSchema::join_anew($c, $n2);
 is($n2->sql('SELECT w FROM g'), 'x', '... so a node can join');
 
-# ---- Operators in generated columns (src/apply/loadable.c)
+# ---- Operators in generated columns (src/ddl/bindings/loadable.c)
 $n1->sql(<<'SQL', %app);
 CREATE FUNCTION same(int, int) RETURNS bool IMMUTABLE STRICT LANGUAGE plpgsql AS $$BEGIN RETURN true; END$$;
 CREATE FUNCTION other(int, int) RETURNS bool LANGUAGE plpgsql AS $$BEGIN RETURN false; END$$;
@@ -67,7 +67,7 @@ $n1->fails($_, '0A000', qr/would invalidate/, $_, %app) for 'ALTER FUNCTION same
 $n1->sql("ALTER FUNCTION other IMMUTABLE; $negator", %app);
 $n1->fails('ALTER FUNCTION other VOLATILE', '0A000', qr/would invalidate/, 'the function of the negator', %app);
 
-# ---- The collations of a row comparison (src/tables/stored_tree.c)
+# ---- The collations of a row comparison (src/ddl/catalog/stored_tree.c)
 $n1->sql(<<'SQL');
 SET paxos.ddl = tables;
 CREATE COLLATION outdated (provider = icu, locale = 'en', version = '1');
@@ -77,7 +77,7 @@ CALL paxos_rebuild_text();
 SQL
 is($n1->sql(q{SELECT relfilenode <> oid FROM pg_class WHERE relname = 'later_words'}), 't', 'an index with a row comparison is rebuilt');
 
-# ---- Types that 2^36 ways lead to (src/tables/library.c, src/tables/origin_only.c)
+# ---- Types that 2^36 ways lead to (src/indexes/library.c, src/tables/origin_only.c)
 $n1->sql('CREATE DOMAIN d0 AS int CONSTRAINT mutable CHECK (now() IS NOT NULL)');
 $n1->sql(sprintf 'CREATE DOMAIN d%d AS int CHECK (NULL::d%d[] IS NULL AND NULL::d%2$d[] IS NULL)', $_ + 1, $_) for 0 .. 35;
 $n1->sql('CREATE TABLE checked (id int PRIMARY KEY, v d36); ALTER DOMAIN d0 DROP CONSTRAINT mutable');

@@ -1,5 +1,5 @@
 # Local DDL that runs while a table or the database is converted takes effect on all nodes or on none
-# (src/ddl/conversion_lock.c, src/ddl/become.c).
+# (src/convert/conversion_lock.c, src/convert/become.c).
 use strict;
 use warnings;
 use PaxosCluster;

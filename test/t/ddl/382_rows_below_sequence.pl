@@ -1,4 +1,4 @@
-# SET ACCESS METHOD of a table whose ids are all below the minimum of their sequence (src/ddl/become.c, src/apply/definition.c).
+# SET ACCESS METHOD of a table whose ids are all below the minimum of their sequence (src/convert/become.c, src/ddl/apply/definition.c).
 use strict;
 use warnings;
 use PaxosCluster;

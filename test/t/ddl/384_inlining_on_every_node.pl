@@ -1,5 +1,5 @@
 # Neither an ordered sequence nor a local range type decides whether the function of an index is inlined
-# (hooks/inlining.c).
+# (gate/inlining.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,6 +1,6 @@
 # In a replicated database, COMMENT and GRANT wait for other DDL on their table instead of causing 40001.
 #
-# Fails if they do not take the table's arbiter lock (writeset/table_lock.c).
+# Fails if they do not take the table's arbiter lock (table_locks/table_lock.c).
 use strict;
 use warnings;
 use PaxosCluster;
@@ -24,7 +24,7 @@ for my $pair (
 }
 is($c->same_everywhere(q{SELECT obj_description('t'::regclass)}, 'the comment'), 'second', 'the later one stays');
 
-# On the same node, GRANT meets the other transaction earlier, in its trial (ddl/grant.c).
+# On the same node, GRANT meets the other transaction earlier, in its trial (privileges/grant.c).
 my $neighbor = $near->session;
 $holder->query('BEGIN; TRUNCATE t');
 $neighbor->ask('BEGIN; GRANT TRIGGER ON t TO PUBLIC; COMMIT');

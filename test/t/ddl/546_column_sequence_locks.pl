@@ -1,7 +1,7 @@
 # DDL and TRUNCATE ... RESTART IDENTITY wait for transactions on other nodes that have locked the sequence of a
 # column, but not its table.
 #
-# Fails if they do not lock the sequence on all nodes (apply/ddl_locks.c, hooks/lock_statement.c).
+# Fails if they do not lock the sequence on all nodes (table_locks/ddl_locks.c, table_locks/statement.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,7 +1,7 @@
 # In a replicated database, DDL on a function, type or schema waits for a transaction that has changed or used the same
 # object or name, instead of causing 40001.
 #
-# Fails without the locks of ddl/object_lock.c, and without mode_of_reference() in writeset/table_lock.c.
+# Fails without the locks of table_locks/object_lock.c, and without mode_of_reference() in table_locks/table_lock.c.
 use strict;
 use warnings;
 use PaxosCluster;

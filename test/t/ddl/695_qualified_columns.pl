@@ -1,4 +1,4 @@
-# DDL that is tried on a copy can qualify a column with the schema of its table (src/ddl/copy_names.c).
+# DDL that is tried on a copy can qualify a column with the schema of its table (src/ddl/trial/copy_names.c).
 use strict;
 use warnings;
 use PaxosPlain;

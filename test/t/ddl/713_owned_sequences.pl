@@ -1,5 +1,5 @@
 # OWNED BY, and the sequences of serial columns that other defaults use, in a replicated database
-# (src/tables/owned_sequence.c, src/apply/owned_by.c, src/ddl/serial.c).
+# (src/sequences/owned_catalog.c, src/sequences/owned_apply.c, src/sequences/serial.c).
 use strict;
 use warnings;
 use PaxosCluster;

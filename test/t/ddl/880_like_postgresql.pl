@@ -24,7 +24,7 @@ sub same
 	return is($ours, $theirs, "$name: in a replicated database");
 }
 
-# ---- policies with subqueries (ddl/object_statement.c) ----
+# ---- policies with subqueries (ddl/origin/object_statement.c) ----
 
 same('policies with subqueries', qr/\Ashared\nshared\nsecret\n.*violates row-level security/s, <<'SQL');
 CREATE TABLE member (team int, who name);
@@ -74,7 +74,7 @@ SQL
 $n1->fails('CREATE TABLE mine (a int) USING heap; CREATE POLICY local ON note USING (id IN (TABLE mine))',
 	'0A000', qr/local to this node/, 'a policy cannot read a local table');
 
-# ---- DROP ... CASCADE of parts of tables (ddl/cascade.c) ----
+# ---- DROP ... CASCADE of parts of tables (ddl/origin/cascade.c) ----
 
 same('CASCADE drops parts of tables, also of other owners', qr/drop cascades to column mood of table t/, <<'SQL');
 SET ROLE ada;
@@ -106,7 +106,7 @@ RESET ROLE;
 TABLE t;
 SQL
 
-# ---- temporary objects (apply/temporary.c) ----
+# ---- temporary objects (ddl/apply/temporary.c) ----
 
 same('temporary views and functions', qr/\A1\n2\n.*view recent depends on column b.*drop cascades to view recent/s, <<'SQL');
 CREATE TABLE base (a int, b int);

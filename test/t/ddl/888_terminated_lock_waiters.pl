@@ -1,5 +1,5 @@
 # A process that is terminated while it waits for a table lock exits cleanly.  It has a timer running then
-# (session/lock_bypass.c), which can fire at any moment of the exit, so this terminates many.
+# (table_locks/bypass.c), which can fire at any moment of the exit, so this terminates many.
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# paxos_replicate_database() warns of the privileges that it does not replicate (src/admin/replicate_database.c).
+# paxos_replicate_database() warns of the privileges that it does not replicate (src/convert/replicate_database.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -38,7 +38,7 @@ is($n3->sql("SELECT max(id) > $position + 2 ^ 47 FROM event"), 't', 'positions a
 my $now = $n3->sql('SELECT paxos_snapshot_position()');
 is($n3->sql("SELECT paxos_wait('event', $position) >= $now"), 't', 'and whoever waits from an old one does not sleep');
 # Without the leap (admin/recover.c) a store outside would refuse the new holder's token.  Without taking it into
-# account (tables/feed_position.c) a fence would think of every snapshot that it is too old.
+# account (feed/position.c) a fence would think of every snapshot that it is too old.
 my $holder = $n3->session;
 my $new_token = $holder->query(q{SELECT paxos_lock('job')});
 cmp_ok($new_token, '>', $token + 2**47, 'tokens of locks have grown by more than can be lost');

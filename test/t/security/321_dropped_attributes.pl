@@ -1,5 +1,5 @@
 # What a dropped attribute or column leaves behind must not make a node that joins differ
-# (src/deparse/object.c, src/ddl/alter.c).
+# (src/ddl/deparse/object.c, src/ddl/origin/alter.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A trial has no copy of an index that is being built.  IF EXISTS must not let a statement about it pass unchecked (src/ddl/copy.c).
+# A trial has no copy of an index that is being built.  IF EXISTS must not let a statement about it pass unchecked (src/ddl/trial/copy.c).
 use strict;
 use warnings;
 use PaxosCluster;

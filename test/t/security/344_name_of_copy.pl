@@ -1,4 +1,4 @@
-# The name of a trial's copy must not get into the log, where no node could apply it (src/ddl/trigger.c, src/ddl/policy.c).
+# The name of a trial's copy must not get into the log, where no node could apply it (src/ddl/origin/trigger.c, src/ddl/origin/policy.c).
 use strict;
 use warnings;
 use PaxosCluster;

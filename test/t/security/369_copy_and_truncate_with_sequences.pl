@@ -1,5 +1,5 @@
 # COPY and TRUNCATE have their own code for ordered sequences, which must check what PostgreSQL checks
-# (src/hooks/copy_defaults.c, src/hooks/sequence_calls.c).
+# (src/sequences/copy_defaults.c, src/sequences/calls.c).
 use strict;
 use warnings;
 use PaxosCluster;

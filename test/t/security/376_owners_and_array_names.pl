@@ -1,5 +1,5 @@
-# Owners and names that a statement or snapshot cannot take for granted (src/apply/binding.c, src/apply/definition.c,
-# src/apply/names.c, src/learner/snapshot_objects.c).
+# Owners and names that a statement or snapshot cannot take for granted (src/ddl/bindings/binding.c, src/ddl/apply/definition.c,
+# src/ddl/apply/names.c, src/snapshot/objects.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A failed ADD CONSTRAINT quotes no row that SELECT would hide (src/apply/foreign_key.c, src/apply/alter.c, src/ddl/retry.c).
+# A failed ADD CONSTRAINT quotes no row that SELECT would hide (src/ddl/apply/foreign_key.c, src/ddl/apply/alter.c, src/ddl/origin/retry.c).
 use strict;
 use warnings;
 use PaxosCluster;

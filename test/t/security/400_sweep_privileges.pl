@@ -1,5 +1,5 @@
 # Code that runs when a session ends has the privileges and the settings of the owner of its table, and nothing
-# of the extension's (keeper/sweeper.c, keeper/cascade.c, keeper/removal.c).  Foreign keys use no casts of users.
+# of the extension's (leases/sweeper.c, leases/cascade.c, leases/removal.c).  Foreign keys use no casts of users.
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # The keeper renews all leases of its node, so it deletes the locks of ended sessions a little at a time, however
-# many a role has taken (keeper/lock_delay.c).
+# many a role has taken (leases/lock_delay.c).
 use strict;
 use warnings;
 use PaxosCluster;

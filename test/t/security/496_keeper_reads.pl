@@ -1,5 +1,5 @@
 # Between two renewals of its node's leases the keeper reads subscriptions, and the settings of their owners
-# (changes/retention.c).  No role can make it wait for the former, or read the latter without limit.
+# (feed/retention.c).  No role can make it wait for the former, or read the latter without limit.
 use strict;
 use warnings;
 use PaxosCluster;

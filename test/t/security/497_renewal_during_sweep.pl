@@ -1,5 +1,5 @@
 # Any number of ended sessions can wait for a locked table.  The keeper renews leases while it goes through them
-# (keeper/renew_ahead.c).
+# (leases/renew_ahead.c).
 use strict;
 use warnings;
 use PaxosCluster;

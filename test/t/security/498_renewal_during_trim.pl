@@ -1,5 +1,5 @@
 # The keeper renews leases while it measures the recorded changes that a subscription holds, however many there are
-# (keeper/renew_ahead.c).
+# (leases/renew_ahead.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # DDL is tried on a copy of the table.  That must not bind a call with the whole row to another role's function
-# (src/tables/row_overload.c).
+# (src/ddl/trial/row_overload.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,7 +1,7 @@
 # Transactions that fill the memory of the row lock manager do not affect small transactions of other roles, and
 # larger ones still work.
 #
-# Fails if no room is reserved for the first locks of a transaction (locks/transaction.c).
+# Fails if no room is reserved for the first locks of a transaction (row_locks/transaction.c).
 use strict;
 use warnings;
 use PaxosCluster;

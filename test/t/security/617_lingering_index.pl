@@ -1,5 +1,5 @@
-# An index that some nodes still keep for a reader has no influence on the result of a command (src/ddl/index.c,
-# src/apply/pending_index.c).
+# An index that some nodes still keep for a reader has no influence on the result of a command (src/indexes/origin.c,
+# src/indexes/pending_apply.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # Each member runs CREATE EXTENSION in a session of the nodes' role.  Code of the issuing role that an event trigger
-# reaches there must leave nothing behind that runs as that session's user (src/ddl/extension.c).
+# reaches there must leave nothing behind that runs as that session's user (src/extensions/create.c).
 use strict;
 use warnings;
 use PaxosCluster;

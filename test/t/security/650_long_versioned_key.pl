@@ -1,5 +1,5 @@
 # A key of paxos.kv that fits into its index also fits into that of paxos.kv_version, on every node and whatever the
-# session's compression method is (replicated/kv_version.c).
+# session's compression method is (feed/kv_version.c).
 use strict;
 use warnings;
 use PaxosCluster;

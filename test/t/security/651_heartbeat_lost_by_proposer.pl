@@ -1,5 +1,5 @@
 # While the keeper is busy, the notifier sends one heartbeat at a time.  If a restart of the proposer loses that one,
-# it sends another (keeper/renew_ahead.c).
+# it sends another (leases/renew_ahead.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# No local object makes one node skip a REVOKE (src/hooks/dependents.c, src/tables/function_names.c, src/base/error.c).
+# No local object makes one node skip a REVOKE (src/hooks/dependents.c, src/gate/function_names.c, src/base/error.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
-# A function that computes or checks the rows for DDL cannot change the tables under it (src/ddl/rewrite.c,
-# src/ddl/matview.c).
+# A function that computes or checks the rows for DDL cannot change the tables under it (src/ddl/origin/rewrite.c,
+# src/ddl/origin/matview.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # The local function of a trigger goes along with CREATE TRIGGER.  A node that cannot create it gets a placeholder: it
-# neither stops, nor answers differently from the origin (src/apply/placeholder.c).
+# neither stops, nor answers differently from the origin (src/ddl/apply/placeholder.c).
 use strict;
 use warnings;
 use PaxosCluster;

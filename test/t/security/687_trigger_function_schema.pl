@@ -1,5 +1,5 @@
 # The local function of a trigger is copied to other nodes, but not into a schema that is another role's there, or
-# closed to its owner (src/apply/trigger.c, src/learner/snapshot_functions.c).
+# closed to its owner (src/ddl/apply/trigger.c, src/snapshot/functions.c).
 use strict;
 use warnings;
 use PaxosCluster;

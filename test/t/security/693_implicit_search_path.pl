@@ -1,4 +1,4 @@
-# The search path that we give a superuser's function runs no other role's code with its privileges (src/tables/overload_trust.c).
+# The search path that we give a superuser's function runs no other role's code with its privileges (src/gate/overload_trust.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A node's table of leases, when calls fail or numbers are used again (keeper/lease_table.c).
+# A node's table of leases, when calls fail or numbers are used again (leases/lease_table.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# Leases are renewed, and expire, while the keeper scans a table that is full of dead rows (keeper/renew_ahead.c).
+# Leases are renewed, and expire, while the keeper scans a table that is full of dead rows (leases/renew_ahead.c).
 use strict;
 use warnings;
 use PaxosCluster;

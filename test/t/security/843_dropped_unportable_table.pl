@@ -1,4 +1,4 @@
-# DDL compares an unportable definition with those of other tables.  One of them can be dropped meanwhile (src/deparse/suspect.c).
+# DDL compares an unportable definition with those of other tables.  One of them can be dropped meanwhile (src/ddl/deparse/suspect.c).
 use strict;
 use warnings;
 use PaxosCluster;

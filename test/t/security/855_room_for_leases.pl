@@ -1,4 +1,4 @@
-# One role cannot take the entries that the leases of other roles need (keeper/lease_table.c).
+# One role cannot take the entries that the leases of other roles need (leases/lease_table.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,6 +1,6 @@
 # An index changes how its functions run for everybody, so a role needs more than PUBLIC's privilege to use another's.
 #
-# Fails without check_new_functions() in ddl/index_code.c.
+# Fails without check_new_functions() in gate/origin.c.
 use strict;
 use warnings;
 use PaxosCluster;

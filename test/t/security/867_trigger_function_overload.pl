@@ -1,4 +1,4 @@
-# The copy of a local trigger function does not make the calls in a snapshot ambiguous (src/learner/snapshot_functions.c).
+# The copy of a local trigger function does not make the calls in a snapshot ambiguous (src/snapshot/functions.c).
 use strict;
 use warnings;
 use PaxosCluster;

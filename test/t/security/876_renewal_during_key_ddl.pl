@@ -1,5 +1,5 @@
 # The learner has paxos.session locked while it applies DDL on a foreign key to it, for as long as the owner of the
-# referencing table likes.  Other roles keep their locks meanwhile (paxos_scan_vouch() in keeper/lease_scan.c).
+# referencing table likes.  Other roles keep their locks meanwhile (paxos_scan_vouch() in leases/lease_scan.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # A cascade in a sweeper runs more of the referencing table's code than its triggers: rules, and whatever the
-# planner evaluates.  None of it gains the privileges of the referenced table's owner (keeper/cascade.c).
+# planner evaluates.  None of it gains the privileges of the referenced table's owner (leases/cascade.c).
 use strict;
 use warnings;
 use PaxosCluster;

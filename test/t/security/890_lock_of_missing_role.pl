@@ -1,4 +1,4 @@
-# A superuser can release any lock, also if the role of its lease does not exist (may_release() in keeper/lock.c).
+# A superuser can release any lock, also if the role of its lease does not exist (may_release() in leases/lock.c).
 use strict;
 use warnings;
 use PaxosCluster;

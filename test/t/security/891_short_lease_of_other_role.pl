@@ -1,8 +1,8 @@
 # Any role can have a lease of two seconds.  If the cluster is too slow for that one, longer leases are still renewed.
 #
 # Fails without each of these:
-#	paxos.session_ttl in patience() of keeper/keeper.c ("a slow network")
-#	the number of heartbeats that keeper/renew_ahead.c remembers ("a busy learner")
+#	paxos.session_ttl in patience() of leases/keeper.c ("a slow network")
+#	the number of heartbeats that leases/renew_ahead.c remembers ("a busy learner")
 use strict;
 use warnings;
 use PaxosCluster;

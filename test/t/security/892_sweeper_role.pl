@@ -1,5 +1,5 @@
 # A sweeper connects as a superuser, but the owner of the table counts as the role that has logged in
-# (become_owner() in keeper/sweeper.c).
+# (become_owner() in leases/sweeper.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # The tables that refer to paxos.session, with their indexes, can be more than the server's lock table has room for.
-# The search for an ended lease must not keep them all locked (keeper/removal.c).
+# The search for an ended lease must not keep them all locked (leases/removal.c).
 use strict;
 use warnings;
 use PaxosCluster;

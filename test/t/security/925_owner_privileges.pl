@@ -1,5 +1,5 @@
 # DDL on tables is executed as their owner.  If that role lacks a privilege that only the replicated text needs, the
-# statement fails and no node stops (src/ddl/owner_privileges.c).  If it loses one on all nodes before the slot, the
+# statement fails and no node stops (src/privileges/owner_privileges.c).  If it loses one on all nodes before the slot, the
 # members fail the command (src/learner/failure.c).
 use strict;
 use warnings;

@@ -1,5 +1,5 @@
 # A new partition gets its parent's triggers only with the privileges that PostgreSQL requires, although the statement
-# is tried on copies without triggers, and executed by a superuser (src/ddl/trigger.c).
+# is tried on copies without triggers, and executed by a superuser (src/ddl/origin/trigger.c).
 use strict;
 use warnings;
 use PaxosCluster;

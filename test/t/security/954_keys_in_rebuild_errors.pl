@@ -1,5 +1,5 @@
 # The owner of a type can make another role's index be rebuilt.  If that fails, it sees no key that it may not read
-# (src/ddl/index_code.c).
+# (src/gate/origin.c).
 use strict;
 use warnings;
 use PaxosCluster;

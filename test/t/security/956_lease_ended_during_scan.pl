@@ -1,5 +1,5 @@
 # The notifier can end a lease while the keeper reads paxos.session.  What the keeper has read must not bring the
-# guarantee back (keeper/lease_table.c).
+# guarantee back (leases/lease_table.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # A role without privileges can neither delay an administrator's REVOKE or DROP, nor keep it from the other nodes
-# (src/ddl/role.c, src/ddl/object_lock.c, src/ddl/object.c).
+# (src/roles/origin.c, src/table_locks/object_lock.c, src/ddl/origin/object.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # A role can add its own objects to its extension on one node.  Moving the extension does not put them into a schema
-# that is closed to the role (src/apply/extension.c, src/learner/snapshot_extensions.c).
+# that is closed to the role (src/extensions/apply.c, src/extensions/snapshot.c).
 use strict;
 use warnings;
 use PaxosCluster;

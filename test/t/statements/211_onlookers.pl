@@ -3,7 +3,7 @@
 # seen once, also those that go through the log untried.
 #
 # Fails without each of these:
-#	an attempt that has failed leaves nothing of what others know of it (run of ddl/retry.c) ("begun anew")
+#	an attempt that has failed leaves nothing of what others know of it (run of ddl/origin/retry.c) ("begun anew")
 use strict;
 use warnings;
 use File::Basename qw(dirname);

@@ -1,7 +1,7 @@
 # Clients that take locks and count under them, in short, while they are stopped for longer than their
 # sessions live and a server is killed (test/torture/locks.c).  The long form is `make torture`.
 #
-# Fails without: the fence (writeset/fence.c), a token that grows from holder to holder, and each of the checks
+# Fails without: the fence (leases/fence.c), a token that grows from holder to holder, and each of the checks
 # of TortureLocks.pm.
 # Takes long.
 use strict;

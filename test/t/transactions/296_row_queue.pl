@@ -1,7 +1,7 @@
 # Sessions of one node that want the same row: one waits at the row, and the others in order behind it, so
 # that a commit wakes one of them and not all.
 #
-# Fails without stand_in_queue() in writeset/row_queue.c ("one waits at the row", "the others sleep on"); without
+# Fails without stand_in_queue() in row_locks/queue.c ("one waits at the row", "the others sleep on"); without
 # may_be_ours() who has the row waits for who waits for it.  Fails without paxos_row_queue_call_next() ("the next one
 # goes to the row"), and where that gives back a lock of a savepoint that has ended ("no warning").
 use strict;

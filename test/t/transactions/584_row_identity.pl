@@ -5,7 +5,7 @@
 #	a write set records what has become of the former row (writeset/moved_rows.c)
 #	the learner links the old version to the new one (apply/row.c)
 #	a row's new key is locked across nodes before the row is locked locally ("a third transaction")
-#	ON CONFLICT DO NOTHING waits for the value that it proposes, and for no other of the row that it finds (locks/access_method.c)
+#	ON CONFLICT DO NOTHING waits for the value that it proposes, and for no other of the row that it finds (row_locks/access_method.c)
 #	an update that keeps its keys leaves deferred duplicates alone (apply/store.c)
 use strict;
 use warnings;

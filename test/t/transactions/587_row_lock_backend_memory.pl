@@ -1,6 +1,6 @@
 # The memory of a statement does not grow with the number of rows that it locks.
 #
-# Fails if the key of each row is computed in the memory of the query (writeset/row_lock.c, locks/lock_key.c).
+# Fails if the key of each row is computed in the memory of the query (row_locks/locking_clause.c, row_locks/lock_key.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -2,7 +2,7 @@
 # if the previous holder's session had committed a write set before it took its first row lock, which reverses the
 # order of their transaction callbacks.
 #
-# Fails if the release does not name the slot that is being committed (locks/transaction.c).
+# Fails if the release does not name the slot that is being committed (row_locks/transaction.c).
 use strict;
 use warnings;
 use PaxosCluster;

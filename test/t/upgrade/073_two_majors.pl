@@ -7,9 +7,9 @@
 # Fails without each of these:
 #	a newcomer may run a newer PostgreSQL than the members (admin/form.c)
 #	and none that is older than theirs
-#	definitions are refused where a member is older (ddl/retry.c)
-#	functions that 15 lacks do not travel (command/expression_write.c)
-#	nor do values that it cannot read (command/value_text.c)
+#	definitions are refused where a member is older (ddl/origin/retry.c)
+#	functions that 15 lacks do not travel (values/expression_write.c)
+#	nor do values that it cannot read (values/value_text.c)
 use strict;
 use warnings;
 use PaxosCluster;

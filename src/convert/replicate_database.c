@@ -1,0 +1,236 @@
+/*
+ * replicate_database.c
+ *	  paxos_replicate_database() and its relatives.
+ *
+ * A database that has local objects is converted by convert/convert.c.  Otherwise, turning replication on or off
+ * sends one command (replicated/database.c), and waits until the other members
+ * have applied it, so that a client which goes to one of them next finds the new defaults.  Both can
+ * be repeated, for example after an unknown outcome.  Neither converts a table, but both change the
+ * mode of all replicated sequences.  The first also sends this node's roles (roles/origin.c).
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/transam.h"
+#include "executor/spi.h"
+#include "fmgr.h"
+#include "miscadmin.h"
+#include "utils/guc.h"
+#include "utils/inval.h"
+
+#include "base/own_objects.h"
+#include "base/settings.h"
+#include "base/shmem.h"
+#include "command/result.h"
+#include "convert/conversion_lock.h"
+#include "convert/convert.h"
+#include "convert/open_transactions.h"
+#include "ddl/deparse/query.h"
+#include "ddl/origin/members.h"
+#include "ddl/origin/propagate.h"
+#include "keyed/submit.h"
+#include "replicated/database.h"
+#include "roles/origin.h"
+#include "sequences/mode.h"
+
+PG_FUNCTION_INFO_V1(paxos_replicate_database);
+PG_FUNCTION_INFO_V1(paxos_replicate_new_objects);
+PG_FUNCTION_INFO_V1(paxos_conversion_obstacles);
+PG_FUNCTION_INFO_V1(paxos_unreplicate_database);
+PG_FUNCTION_INFO_V1(paxos_database_is_replicated);
+
+/* Permanent tables of users.  Those of extensions are meant to be local. */
+static const char *const local_tables_query =
+	"SELECT count(*) FROM pg_class c"
+	" WHERE c.relkind IN ('r', 'p') AND c.relpersistence <> 't' AND NOT c.relispartition"
+	" AND c.oid >= " CppAsString2(
+		FirstNormalObjectId) " AND c.oid NOT IN (SELECT relid::oid FROM paxos.tables)"
+							 " AND NOT EXISTS (SELECT FROM pg_depend d"
+							 "  WHERE d.classid = c.tableoid AND d.objid = c.oid AND d.deptype = 'e')";
+
+static int64
+count_local_tables(void)
+{
+	int nest_level = paxos_secure_search_path();
+	bool isnull;
+	int64 count;
+
+	if (SPI_connect() != SPI_OK_CONNECT ||
+		SPI_execute(local_tables_query, true, 0) != SPI_OK_SELECT)
+		elog(ERROR, "could not count the local tables");
+	count = DatumGetInt64(SPI_getbinval(SPI_tuptable->vals[0], SPI_tuptable->tupdesc, 1, &isnull));
+	SPI_finish();
+	AtEOXact_GUC(true, nest_level);
+	return count;
+}
+
+/* The privileges of information_schema are not in pg_init_privs. */
+static const char *const changed_privileges_query =
+	"SELECT pg_describe_object(o.class, o.id, 0) FROM"
+	" (SELECT tableoid, oid, pronamespace, proacl, acldefault('f', proowner) FROM pg_proc UNION ALL"
+	"  SELECT tableoid, oid, relnamespace, relacl,"
+	"   acldefault(CASE relkind WHEN 'S' THEN 's' ELSE 'r' END::\"char\", relowner) FROM pg_class UNION ALL"
+	"  SELECT tableoid, oid, typnamespace, typacl, acldefault('T', typowner) FROM pg_type UNION ALL"
+	"  SELECT tableoid, oid, 0, lanacl, acldefault('l', lanowner) FROM pg_language)"
+	"  o(class, id, schema, acl, built_in)"
+	" LEFT JOIN pg_init_privs i ON (i.classoid, i.objoid, i.objsubid) = (o.class, o.id, 0),"
+	" coalesce(i.initprivs, o.built_in) initial"
+	" WHERE NOT (o.acl @> initial AND o.acl <@ initial)"
+	" AND o.schema IS DISTINCT FROM to_regnamespace('information_schema')"
+	" AND NOT EXISTS (SELECT FROM paxos.tables t WHERE (o.class, o.id) = ('pg_class'::regclass, t.relid))"
+	" AND (o.id < $1 OR EXISTS (SELECT FROM pg_depend d"
+	"  WHERE (d.classid, d.objid, d.deptype) = (o.class, o.id, 'e')))"
+	" ORDER BY 1";
+
+#define OBJECTS_SHOWN 10
+
+static void
+warn_of_local_privileges(void)
+{
+	List *objects = paxos_ddl_texts_of(changed_privileges_query, FirstNormalObjectId);
+	int n = list_length(objects);
+	StringInfoData detail;
+
+	if (n == 0)
+		return;
+	initStringInfo(&detail);
+	for (int i = 0; i < Min(n, OBJECTS_SHOWN); i++)
+		appendStringInfo(&detail, "%s%s", i > 0 ? "\n" : "", (char *) list_nth(objects, i));
+	ereport(
+		WARNING,
+		(errmsg_plural(
+			 "changed privileges on %d object of the system or of an extension stay local to this node",
+			 "changed privileges on %d objects of the system or of extensions stay local to this node",
+			 n, n),
+		 errdetail_internal("%s%s", detail.data, n > OBJECTS_SHOWN ? "\n..." : ""),
+		 errhint("Repeat the changes on the other nodes, and on those that join later.")));
+}
+
+/* A GRANT is not enough: the call changes what the statements of all roles do. */
+static void
+begin_call(const char *function)
+{
+	if (!superuser())
+		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+						errmsg("must be superuser to call %s", function)));
+	paxos_begin_write(function);
+}
+
+static void
+replicate_roles(void)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_role_commands_for_all())
+	{
+		PaxosCommandResult result;
+
+		(void) paxos_submit_command(lfirst(lc), &result);
+		if (result.failed)
+			paxos_result_raise(&result);
+	}
+}
+
+static void
+set_replicated(bool replicated)
+{
+	PaxosCommand command = paxos_database_command(replicated);
+	PaxosCommandResult result;
+	px_slot slot = paxos_submit_command(&command, &result);
+	ListCell *lc;
+
+	if (result.failed)
+		paxos_result_raise(&result);
+	if (replicated)
+		replicate_roles();
+	paxos_sequences_set_mode(replicated);
+	slot = Max(slot, paxos_applied_here());
+	foreach (lc, paxos_ddl_await_members(slot, (px_usec) paxos_connect_timeout_ms * 1000))
+		ereport(WARNING,
+				(errmsg("node %d has not confirmed the change", lfirst_int(lc)),
+				 errdetail("The change takes effect there when that node has caught up.")));
+}
+
+static void
+await_open_transactions(void)
+{
+	if (!paxos_await_open_transactions())
+		ereport(WARNING,
+				(errmsg("transactions that began before this call are still open"),
+				 errdetail("They take no locks on other nodes.  Until they end, they and the "
+						   "transactions that conflict with them can fail with SQLSTATE 40001."),
+				 errhint("To wait for them again, repeat the call.")));
+}
+
+static void
+replicate_new_objects(void)
+{
+	int64 local_tables = count_local_tables();
+
+	set_replicated(true);
+	await_open_transactions();
+	if (local_tables > 0)
+		ereport(NOTICE,
+				(errmsg_plural("%lld existing table stays local to this node",
+							   "%lld existing tables stay local to this node", local_tables,
+							   (long long) local_tables),
+				 errdetail("Only tables that are created from now on are replicated."),
+				 errhint("Use ALTER TABLE ... SET ACCESS METHOD paxos to replicate an existing "
+						 "table.")));
+}
+
+/* paxos_replicate_database() RETURNS void */
+Datum
+paxos_replicate_database(PG_FUNCTION_ARGS)
+{
+	begin_call("paxos_replicate_database()");
+	paxos_ddl_ask_for_own_table(PAXOS_DATABASE_TABLE);
+	if (!paxos_database_replicated())
+		warn_of_local_privileges();
+	if (!paxos_database_replicated() && paxos_conversion_lock_empty())
+	{
+		set_replicated(true);
+		paxos_conversion_unlock_empty(); /* open transactions may be waiting for it */
+		await_open_transactions();
+	}
+	else if (!paxos_convert_database())
+		replicate_new_objects();
+	PG_RETURN_VOID();
+}
+
+/* paxos_replicate_new_objects() RETURNS void */
+Datum
+paxos_replicate_new_objects(PG_FUNCTION_ARGS)
+{
+	begin_call("paxos_replicate_new_objects()");
+	paxos_ddl_ask_for_own_table(PAXOS_DATABASE_TABLE);
+	replicate_new_objects();
+	PG_RETURN_VOID();
+}
+
+/* paxos_conversion_obstacles() RETURNS SETOF record */
+Datum
+paxos_conversion_obstacles(PG_FUNCTION_ARGS)
+{
+	begin_call("paxos_conversion_obstacles()");
+	paxos_convert_dry_run(fcinfo);
+	return (Datum) 0;
+}
+
+/* paxos_unreplicate_database() RETURNS void */
+Datum
+paxos_unreplicate_database(PG_FUNCTION_ARGS)
+{
+	begin_call("paxos_unreplicate_database()");
+	set_replicated(false);
+	PG_RETURN_VOID();
+}
+
+/* paxos_database_is_replicated() RETURNS boolean */
+Datum
+paxos_database_is_replicated(PG_FUNCTION_ARGS)
+{
+	AcceptInvalidationMessages();
+	PG_RETURN_BOOL(paxos_database_replicated());
+}

@@ -1,0 +1,85 @@
+/*
+ * drop_events.c
+ *	  Event triggers for DROP at its slot.
+ *
+ * PostgreSQL fires them for the statements that it executes.  But a command drops tables and objects by their numbers,
+ * so it has to fire them itself.  As for other DDL, only those fire here that are enabled ALWAYS or REPLICA.  The rest
+ * have fired in a trial on the origin (ddl/origin/retry.c).
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "commands/event_trigger.h"
+#include "utils/evtcache.h"
+#include "utils/snapmgr.h"
+
+#include "base/command_text.h"
+#include "ddl/apply/drop_events.h"
+
+static bool
+has_event_triggers(void)
+{
+	return EventCacheLookup(EVT_DDLCommandStart) != NIL || EventCacheLookup(EVT_SQLDrop) != NIL ||
+		   EventCacheLookup(EVT_DDLCommandEnd) != NIL;
+}
+
+bool
+paxos_drop_has_events(const Node *stmt)
+{
+	return IsA(stmt, DropStmt) &&
+		   EventTriggerSupportsObjectType(((const DropStmt *) stmt)->removeType) &&
+		   has_event_triggers();
+}
+
+PaxosDropEvents
+paxos_drop_events_begin(const PaxosDdlOp *op)
+{
+	PaxosDropEvents events = {NULL};
+	List *statements;
+
+	/* DROP INDEX CONCURRENTLY leaves the index to be dropped later. */
+	if ((op->kind != PAXOS_DDL_DROP_TABLE && op->kind != PAXOS_DDL_DROP_INDEX &&
+		 op->kind != PAXOS_DDL_DROP_TRIGGER && op->kind != PAXOS_DDL_DROP_OBJECT) ||
+		(op->flags & PAXOS_DDL_BESIDE) != 0 || !has_event_triggers())
+		return events;
+	statements = paxos_parse_command_text(op->sql);
+	if (statements != NIL && paxos_drop_has_events(linitial_node(RawStmt, statements)->stmt))
+	{
+		events.stmt = linitial_node(RawStmt, statements)->stmt;
+		events.collects = EventTriggerBeginCompleteQuery();
+	}
+	return events;
+}
+
+static void
+fire(void (*event)(Node *stmt), Node *stmt)
+{
+	if (stmt == NULL)
+		return;
+	CommandCounterIncrement();
+	PushActiveSnapshot(GetTransactionSnapshot());
+	event(stmt);
+	PopActiveSnapshot();
+}
+
+void
+paxos_drop_events_before(const PaxosDropEvents *events)
+{
+	fire(EventTriggerDDLCommandStart, events->stmt);
+}
+
+void
+paxos_drop_events_after(const PaxosDropEvents *events)
+{
+	fire(EventTriggerSQLDrop, events->stmt);
+	fire(EventTriggerDDLCommandEnd, events->stmt);
+}
+
+void
+paxos_drop_events_end(const PaxosDropEvents *events)
+{
+	if (events->collects)
+		EventTriggerEndCompleteQuery();
+}

@@ -1,0 +1,14 @@
+/*
+ * inheritance.h
+ *	  Links a table to its parents (ddl/apply/inheritance.c).
+ */
+#ifndef PAXOS_DDL_APPLY_INHERITANCE_H
+#define PAXOS_DDL_APPLY_INHERITANCE_H
+
+#include "nodes/parsenodes.h"
+
+/* Is it a statement of paxos_deparse_inheritance()?  The second function executes one, and checks no privileges. */
+extern bool paxos_links_parents(const Node *stmt);
+extern void paxos_link_parents(const AlterTableStmt *stmt);
+
+#endif /* PAXOS_DDL_APPLY_INHERITANCE_H */

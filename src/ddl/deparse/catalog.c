@@ -1,0 +1,391 @@
+/*
+ * catalog.c
+ *	  SQL text for objects that are only rows of the catalogs: aggregates, operators, casts, rules and the like.
+ *
+ * Each kind is a row of the table below, with up to two queries.  The first returns the CREATE statement.  The second
+ * returns the object's properties, such as the mappings of a text search configuration: for each, the statement
+ * that sets it and the one that resets it.  An object is defined by the former followed by the setters.  Any
+ * ALTER is sent as the difference between the properties before and after its trial run, so no form of ALTER needs
+ * code of its own.
+ *
+ * The queries run with the search path of paxos_deparse_begin(), under which the reg* types print qualified names.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "catalog/pg_cast.h"
+#include "catalog/pg_collation.h"
+#include "catalog/pg_conversion.h"
+#include "catalog/pg_default_acl.h"
+#include "catalog/pg_event_trigger.h"
+#include "catalog/pg_opclass.h"
+#include "catalog/pg_operator.h"
+#include "catalog/pg_opfamily.h"
+#include "catalog/pg_policy.h"
+#include "catalog/pg_proc.h"
+#include "catalog/pg_rewrite.h"
+#include "catalog/pg_statistic_ext.h"
+#include "catalog/pg_trigger.h"
+#include "catalog/pg_ts_config.h"
+#include "catalog/pg_ts_dict.h"
+#include "catalog/pg_ts_parser.h"
+#include "catalog/pg_ts_template.h"
+#include "catalog/pg_type.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+
+#include "ddl/catalog/object.h"
+#include "ddl/deparse/catalog.h"
+#include "ddl/deparse/query.h"
+
+/* ------------------------------------------------------------------
+ * Pieces of queries.  Each is null where its clause is to be left out.
+ * ------------------------------------------------------------------
+ */
+
+/* clang-format off */
+#define NAME_OF(catalog, oid) "(pg_identify_object('" catalog "'::regclass, " oid ", 0)).identity"
+#define FUNCTION(option, oid) "'" option " = ' || nullif(" oid "::oid, 0)::regproc"
+#define TYPE(option, oid) "'" option " = ' || format_type(nullif(" oid ", 0), NULL)"
+#define LITERAL(option, text) "'" option " = ' || quote_literal(" text ")"
+#define FLAG(option, condition) "CASE WHEN " condition " THEN '" option "' END"
+#define MODIFY(option, code) \
+	"'" option " = ' || CASE " code " WHEN 'r' THEN 'READ_ONLY' WHEN 's' THEN 'SHAREABLE' ELSE 'READ_WRITE' END"
+#define FIRES(code) \
+	"CASE " code " WHEN 'D' THEN 'DISABLE' WHEN 'R' THEN 'ENABLE REPLICA' ELSE 'ENABLE ALWAYS' END"
+
+/*
+ * Not a shell, or a local operator: naming it would create a shell on the other nodes, or alter
+ * another role's operator there.  What an ordinary role has added to an extension is local.
+ */
+#define OPERATOR(option, id) \
+	"(SELECT format('" option " = OPERATOR(%s.%s)', x.oprnamespace::regnamespace, x.oprname) FROM pg_operator x" \
+	" WHERE x.oid = " id " AND (x.oid = $1 OR x.oid < 16384" \
+	"  OR (x.tableoid, x.oid) IN (SELECT classid, objid FROM paxos.object)" \
+	"  OR EXISTS (SELECT FROM pg_depend WHERE (classid, objid, deptype) = (x.tableoid, x.oid, 'e'))" \
+	"   AND (SELECT rolsuper FROM pg_roles WHERE oid = x.oprowner)))"
+
+/* The members of operator families that depend on $1 in this catalog, or else on one of its classes. */
+#define MEMBERS(catalog, condition) \
+	"(SELECT * FROM (" \
+	" SELECT tableoid AS class, oid, amopfamily AS family," \
+	"  format('OPERATOR %s %s%s', amopstrategy, amopopr::regoperator," \
+	"   (SELECT format(' FOR ORDER BY %s.%I', opfnamespace::regnamespace, opfname) FROM pg_opfamily f" \
+	"    WHERE f.oid = amopsortfamily)) AS item," \
+	"  format('OPERATOR %s (%s, %s)', amopstrategy, amoplefttype::regtype, amoprighttype::regtype) AS key" \
+	" FROM pg_amop" \
+	" UNION ALL SELECT tableoid, oid, amprocfamily," \
+	"  format('FUNCTION %s (%s, %s) %s', amprocnum, amproclefttype::regtype, amprocrighttype::regtype," \
+	"   amproc::regprocedure)," \
+	"  format('FUNCTION %s (%s, %s)', amprocnum, amproclefttype::regtype, amprocrighttype::regtype)" \
+	" FROM pg_amproc) m WHERE " condition " (class, oid) IN (SELECT classid, objid FROM pg_depend" \
+	"  WHERE refclassid = '" catalog "'::regclass AND refobjid = $1)) m"
+
+#define FAMILY_MEMBERS(condition) \
+	"SELECT format('ALTER OPERATOR FAMILY %s ADD %s', $2, item), format('ALTER OPERATOR FAMILY %s DROP %s', $2, key)" \
+	" FROM " MEMBERS("pg_opfamily", condition) " ORDER BY key COLLATE \"C\""
+
+/* ------------------------------------------------------------------
+ * The kinds.  $1 is the OID of the object, and $2 its name as DROP would have it.
+ * ------------------------------------------------------------------
+ */
+
+typedef struct Kind
+{
+	Oid class_id;
+	const char *create;
+	const char *properties;
+} Kind;
+
+static const Kind kinds[] = {
+	{ProcedureRelationId, /* aggregates only */
+	 "SELECT format('CREATE OR REPLACE AGGREGATE %s.%I(%s) (%s)', pronamespace::regnamespace, proname,"
+	 " CASE pronargs WHEN 0 THEN '*' ELSE pg_get_function_arguments(oid) END, concat_ws(', ',"
+	 FUNCTION("SFUNC", "aggtransfn") "," TYPE("STYPE", "aggtranstype") ", 'SSPACE = ' || nullif(aggtransspace, 0),"
+	 FUNCTION("FINALFUNC", "aggfinalfn") "," FLAG("FINALFUNC_EXTRA", "aggfinalextra") ","
+	 MODIFY("FINALFUNC_MODIFY", "aggfinalmodify") "," FUNCTION("COMBINEFUNC", "aggcombinefn") ","
+	 FUNCTION("SERIALFUNC", "aggserialfn") "," FUNCTION("DESERIALFUNC", "aggdeserialfn") ","
+	 LITERAL("INITCOND", "agginitval") "," FUNCTION("MSFUNC", "aggmtransfn") ","
+	 FUNCTION("MINVFUNC", "aggminvtransfn") "," TYPE("MSTYPE", "aggmtranstype") ","
+	 "'MSSPACE = ' || nullif(aggmtransspace, 0)," FUNCTION("MFINALFUNC", "aggmfinalfn") ","
+	 FLAG("MFINALFUNC_EXTRA", "aggmfinalextra") "," MODIFY("MFINALFUNC_MODIFY", "aggmfinalmodify") ","
+	 LITERAL("MINITCOND", "aggminitval") "," OPERATOR("SORTOP", "aggsortop") ","
+	 FLAG("PARALLEL = SAFE", "proparallel = 's'") "," FLAG("PARALLEL = RESTRICTED", "proparallel = 'r'") ","
+	 FLAG("HYPOTHETICAL", "aggkind = 'h'") "))"
+	 " FROM pg_proc JOIN pg_aggregate ON aggfnoid = oid WHERE oid = $1"},
+
+	{OperatorRelationId,
+	 "SELECT format('CREATE OPERATOR %s.%s (%s)', oprnamespace::regnamespace, oprname, concat_ws(', ',"
+	 FUNCTION("FUNCTION", "oprcode") "," TYPE("LEFTARG", "oprleft") "," TYPE("RIGHTARG", "oprright") ","
+	 OPERATOR("COMMUTATOR", "o.oprcom") "," OPERATOR("NEGATOR", "o.oprnegate") ","
+	 FLAG("HASHES", "oprcanhash") "," FLAG("MERGES", "oprcanmerge") "))"
+	 " FROM pg_operator o WHERE oid = $1",
+	 "SELECT format('ALTER OPERATOR %s SET (%s = %s)', $2, option, estimator),"
+	 " format('ALTER OPERATOR %s SET (%s = NONE)', $2, option)"
+	 " FROM pg_operator, LATERAL (VALUES ('RESTRICT', oprrest), ('JOIN', oprjoin)) v(option, estimator)"
+	 " WHERE oid = $1 AND estimator <> 0"},
+
+	{OperatorFamilyRelationId,
+	 "SELECT 'CREATE OPERATOR FAMILY ' || $2",
+	 FAMILY_MEMBERS("family = $1 OR")},
+
+	/* STORAGE is always given, because there may be nothing else. */
+	{OperatorClassRelationId,
+	 "SELECT format('CREATE OPERATOR CLASS %s.%I %sFOR TYPE %s USING %I FAMILY %s.%I AS %sSTORAGE %s',"
+	 " opcnamespace::regnamespace, opcname," FLAG("DEFAULT ", "opcdefault") ", opcintype::regtype, amname,"
+	 " opfnamespace::regnamespace, opfname,"
+	 " (SELECT string_agg(item || ', ', '' ORDER BY key COLLATE \"C\") FROM " MEMBERS("pg_opclass", "") "),"
+	 " coalesce(nullif(opckeytype, 0), opcintype)::regtype)"
+	 " FROM pg_opclass c JOIN pg_am a ON a.oid = opcmethod JOIN pg_opfamily f ON f.oid = opcfamily WHERE c.oid = $1"},
+
+	{CastRelationId,
+	 "SELECT format('CREATE CAST %s %s%s', $2, CASE castmethod WHEN 'b' THEN 'WITHOUT FUNCTION'"
+	 "  WHEN 'i' THEN 'WITH INOUT' ELSE 'WITH FUNCTION ' || castfunc::regprocedure END,"
+	 " CASE castcontext WHEN 'a' THEN ' AS ASSIGNMENT' WHEN 'i' THEN ' AS IMPLICIT' END)"
+	 " FROM pg_cast WHERE oid = $1"},
+
+	/* Without VERSION, which each node takes from its library.  The columns differ between versions of PostgreSQL. */
+	{CollationRelationId,
+	 "SELECT format('CREATE COLLATION %s (%s)', $2, concat_ws(', ',"
+	 " 'PROVIDER = ' || CASE collprovider WHEN 'c' THEN 'libc' WHEN 'i' THEN 'icu' ELSE 'builtin' END,"
+	 LITERAL("LC_COLLATE", "collcollate") "," LITERAL("LC_CTYPE", "collctype") ","
+	 LITERAL("LOCALE", "coalesce(j ->> 'colllocale', j ->> 'colliculocale')") ","
+	 LITERAL("RULES", "j ->> 'collicurules'") "," FLAG("DETERMINISTIC = false", "NOT collisdeterministic") "))"
+	 " FROM pg_collation c, to_jsonb(c) j WHERE oid = $1"},
+
+	{ConversionRelationId,
+	 "SELECT format('CREATE %sCONVERSION %s FOR %L TO %L FROM %s'," FLAG("DEFAULT ", "condefault") ", $2,"
+	 " pg_encoding_to_char(conforencoding), pg_encoding_to_char(contoencoding), conproc)"
+	 " FROM pg_conversion WHERE oid = $1"},
+
+	{TSParserRelationId,
+	 "SELECT format('CREATE TEXT SEARCH PARSER %s (%s)', $2, concat_ws(', ',"
+	 FUNCTION("START", "prsstart") "," FUNCTION("GETTOKEN", "prstoken") "," FUNCTION("END", "prsend") ","
+	 FUNCTION("HEADLINE", "prsheadline") "," FUNCTION("LEXTYPES", "prslextype") "))"
+	 " FROM pg_ts_parser WHERE oid = $1"},
+
+	{TSTemplateRelationId,
+	 "SELECT format('CREATE TEXT SEARCH TEMPLATE %s (%s)', $2, concat_ws(', ',"
+	 FUNCTION("INIT", "tmplinit") "," FUNCTION("LEXIZE", "tmpllexize") "))"
+	 " FROM pg_ts_template WHERE oid = $1"},
+
+	/* Its options are no properties, because they are valid only together. */
+	{TSDictionaryRelationId,
+	 "SELECT format('CREATE TEXT SEARCH DICTIONARY %s (TEMPLATE = %s%s)', $2,"
+	 NAME_OF("pg_ts_template", "dicttemplate") ", ', ' || dictinitoption)"
+	 " FROM pg_ts_dict WHERE oid = $1"},
+
+	{TSConfigRelationId,
+	 "SELECT format('CREATE TEXT SEARCH CONFIGURATION %s (PARSER = %s)', $2," NAME_OF("pg_ts_parser", "cfgparser") ")"
+	 " FROM pg_ts_config WHERE oid = $1",
+	 "SELECT format('ALTER TEXT SEARCH CONFIGURATION %s ALTER MAPPING FOR %I WITH %s', $2, alias,"
+	 "  string_agg(mapdict::regdictionary::text, ', ' ORDER BY mapseqno)),"
+	 " format('ALTER TEXT SEARCH CONFIGURATION %s DROP MAPPING FOR %I', $2, alias)"
+	 " FROM pg_ts_config c JOIN pg_ts_config_map ON mapcfg = c.oid JOIN ts_token_type(cfgparser) ON tokid = maptokentype"
+	 " WHERE c.oid = $1 GROUP BY tokid, alias ORDER BY tokid"},
+
+	{StatisticExtRelationId,
+	 "SELECT pg_get_statisticsobjdef($1)",
+	 "SELECT format('ALTER STATISTICS %s SET STATISTICS %s', $2, stxstattarget),"
+	 " format('ALTER STATISTICS %s SET STATISTICS -1', $2)"
+	 " FROM pg_statistic_ext WHERE oid = $1 AND stxstattarget >= 0"},
+
+	{RewriteRelationId,
+	 "SELECT 'CREATE OR REPLACE' || rtrim(substr(pg_get_ruledef($1), length('CREATE') + 1), ';')",
+	 "SELECT format('ALTER TABLE %s %s RULE %I', ev_class::regclass," FIRES("ev_enabled") ", rulename),"
+	 " format('ALTER TABLE %s ENABLE RULE %I', ev_class::regclass, rulename)"
+	 " FROM pg_rewrite WHERE oid = $1 AND ev_enabled <> 'O'"},
+
+	{TriggerRelationId, /* on views only */
+	 "SELECT 'CREATE OR REPLACE' || substr(pg_get_triggerdef($1), length('CREATE') + 1)"},
+
+	/* PostgreSQL cannot remove a clause, so the statements that would reset them only tell them apart. */
+	{PolicyRelationId,
+	 "SELECT format('CREATE POLICY %s AS %s FOR %s', $2, CASE WHEN polpermissive THEN 'PERMISSIVE' ELSE 'RESTRICTIVE' END,"
+	 " CASE polcmd WHEN 'r' THEN 'SELECT' WHEN 'a' THEN 'INSERT' WHEN 'w' THEN 'UPDATE' WHEN 'd' THEN 'DELETE' ELSE 'ALL' END)"
+	 " FROM pg_policy WHERE oid = $1",
+	 "SELECT format('ALTER POLICY %s %s %s', $2, clause, value), clause FROM pg_policy, LATERAL (VALUES"
+	 " ('TO', (SELECT string_agg(coalesce(nullif(r, 0)::regrole::text, 'PUBLIC'), ', ' ORDER BY n)"
+	 "  FROM unnest(polroles) WITH ORDINALITY u(r, n))),"
+	 " ('USING', '(' || pg_get_expr(polqual, polrelid) || ')'),"
+	 " ('WITH CHECK', '(' || pg_get_expr(polwithcheck, polrelid) || ')')) v(clause, value)"
+	 " WHERE oid = $1 AND value IS NOT NULL"},
+
+	{EventTriggerRelationId,
+	 "SELECT format('CREATE EVENT TRIGGER %s ON %I%s EXECUTE FUNCTION %s()', $2, evtevent,"
+	 " (SELECT ' WHEN TAG IN (' || string_agg(quote_literal(tag), ', ') || ')' FROM unnest(evttags) tag),"
+	 " evtfoid::regproc)"
+	 " FROM pg_event_trigger WHERE oid = $1",
+	 "SELECT format('ALTER EVENT TRIGGER %s %s', $2," FIRES("evtenabled") "), format('ALTER EVENT TRIGGER %s ENABLE', $2)"
+	 " FROM pg_event_trigger WHERE oid = $1 AND evtenabled <> 'O'"},
+
+	/*
+	 * The row exists as long as it differs from the built-in privileges, so it is nothing but these differences.
+	 * A grant option is one of its own.
+	 */
+	{DefaultAclRelationId,
+	 NULL,
+	 "WITH d AS (SELECT defaclacl AS acl, format('ALTER DEFAULT PRIVILEGES FOR ROLE %s%s', defaclrole::regrole,"
+	 "   ' IN SCHEMA ' || nullif(defaclnamespace, 0)::regnamespace) AS head,"
+	 "  CASE defaclobjtype WHEN 'r' THEN 'TABLES' WHEN 'S' THEN 'SEQUENCES' WHEN 'f' THEN 'FUNCTIONS'"
+	 "   WHEN 'T' THEN 'TYPES' WHEN 'n' THEN 'SCHEMAS' WHEN 'L' THEN 'LARGE OBJECTS' END AS objects,"
+	 "  CASE defaclnamespace WHEN 0 THEN acldefault(translate(defaclobjtype::text, 'S', 's')::\"char\", defaclrole) END"
+	 "   AS built_in"
+	 "  FROM pg_default_acl WHERE oid = $1),"
+	 " has AS (SELECT a.* FROM d, aclexplode(acl) WITH ORDINALITY a),"
+	 " had AS (SELECT a.* FROM d, aclexplode(built_in) WITH ORDINALITY a),"
+	 " forms(granted, revoked, option) AS (VALUES ('%s GRANT %s ON %s TO %s', '%s REVOKE %s ON %s FROM %s', false),"
+	 "  ('%s GRANT %s ON %s TO %s WITH GRANT OPTION', '%s REVOKE GRANT OPTION FOR %s ON %s FROM %s', true))"
+	 "SELECT format(setter, head, privilege_type, objects, role), format(resetter, head, privilege_type, objects, role)"
+	 " FROM d, ("
+	 "  SELECT 1 AS pass, has.*, option, granted AS setter, revoked AS resetter FROM has, forms WHERE CASE WHEN option"
+	 "   THEN is_grantable ELSE (grantee, privilege_type) NOT IN (SELECT grantee, privilege_type FROM had) END"
+	 "  UNION ALL SELECT 2, had.*, option, revoked, granted FROM had, forms"
+	 "   WHERE NOT option AND (grantee, privilege_type) NOT IN (SELECT grantee, privilege_type FROM has)) x,"
+	 " coalesce(nullif(grantee, 0)::regrole::text, 'PUBLIC') role"
+	 " ORDER BY pass, role COLLATE \"C\", privilege_type COLLATE \"C\", option"},
+};
+
+static const char *const loose_members = FAMILY_MEMBERS("");
+/* clang-format on */
+
+/* ------------------------------------------------------------------
+ * Running them
+ * ------------------------------------------------------------------
+ */
+
+typedef struct Property
+{
+	char *set;
+	char *reset; /* also tells which property it is */
+} Property;
+
+static const Kind *
+kind_of(const ObjectAddress *object)
+{
+	if (object->classId == ProcedureRelationId &&
+		get_func_prokind(object->objectId) != PROKIND_AGGREGATE)
+		return NULL;
+	for (int i = 0; i < lengthof(kinds); i++)
+	{
+		if (kinds[i].class_id == object->classId)
+			return &kinds[i];
+	}
+	return NULL;
+}
+
+bool
+paxos_deparse_is_catalog_object(const ObjectAddress *object)
+{
+	return kind_of(object) != NULL;
+}
+
+static List *
+run(const char *query, const ObjectAddress *object)
+{
+	char *name = getObjectIdentity(object, true);
+	Oid types[] = {OIDOID, TEXTOID};
+	Datum args[] = {ObjectIdGetDatum(object->objectId), (Datum) 0};
+
+	if (name == NULL)
+		return NIL;
+	args[1] = CStringGetTextDatum(name);
+	return paxos_ddl_texts(query, lengthof(args), types, args, NULL);
+}
+
+static List *
+properties_of(const char *query, const ObjectAddress *object)
+{
+	List *properties = NIL;
+	List *texts =
+		run(psprintf("SELECT unnest(ARRAY[setter, resetter]) FROM (%s) p(setter, resetter)", query),
+			object);
+
+	for (int i = 0; i < list_length(texts); i += 2)
+	{
+		Property *property = palloc(sizeof(Property));
+
+		*property = (Property){list_nth(texts, i), list_nth(texts, i + 1)};
+		properties = lappend(properties, property);
+	}
+	return properties;
+}
+
+List *
+paxos_deparse_properties(const ObjectAddress *object)
+{
+	const Kind *kind = kind_of(object);
+
+	return kind != NULL && kind->properties != NULL ? properties_of(kind->properties, object) : NIL;
+}
+
+List *
+paxos_deparse_loose_members(Oid family)
+{
+	ObjectAddress object = {OperatorFamilyRelationId, family, 0};
+
+	return properties_of(loose_members, &object);
+}
+
+static const Property *
+same_in(List *properties, const Property *property)
+{
+	ListCell *lc;
+
+	foreach (lc, properties)
+	{
+		if (strcmp(((Property *) lfirst(lc))->reset, property->reset) == 0)
+			return lfirst(lc);
+	}
+	return NULL;
+}
+
+static void
+append_statement(StringInfo out, const char *sql)
+{
+	appendStringInfo(out, "%s%s", out->len > 0 ? "; " : "", sql);
+}
+
+/* Setting comes first: default privileges would lose their row, and so their OID, if they had no property in between. */
+void
+paxos_deparse_difference(StringInfo out, List *before, List *after)
+{
+	ListCell *lc;
+
+	foreach (lc, after)
+	{
+		const Property *new = lfirst(lc);
+		const Property *old = same_in(before, new);
+
+		if (old == NULL || strcmp(old->set, new->set) != 0)
+			append_statement(out, new->set);
+	}
+	foreach (lc, before)
+	{
+		if (same_in(after, lfirst(lc)) == NULL)
+			append_statement(out, ((Property *) lfirst(lc))->reset);
+	}
+}
+
+bool
+paxos_deparse_catalog_object(StringInfo out, const ObjectAddress *object)
+{
+	const Kind *kind = kind_of(object);
+
+	if (kind == NULL)
+		return false;
+	if (kind->create != NULL)
+	{
+		List *texts = run(kind->create, object);
+
+		if (texts == NIL)
+			paxos_object_is_gone();
+		append_statement(out, linitial(texts));
+	}
+	paxos_deparse_difference(out, NIL,
+							 object->classId == OperatorFamilyRelationId
+								 ? paxos_deparse_loose_members(object->objectId)
+								 : paxos_deparse_properties(object));
+	return true;
+}

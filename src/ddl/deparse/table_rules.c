@@ -1,0 +1,525 @@
+/*
+ * table_rules.c
+ *	  What a table may consist of to exist on every node: types, collations, expressions, and the objects
+ *	  that it uses.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/sysattr.h"
+#include "access/table.h"
+#include "access/transam.h"
+#include "catalog/dependency.h"
+#include "catalog/objectaddress.h"
+#include "catalog/partition.h"
+#include "catalog/pg_am.h"
+#include "catalog/pg_attrdef.h"
+#include "catalog/pg_collation.h"
+#include "catalog/pg_constraint.h"
+#include "catalog/pg_depend.h"
+#include "catalog/pg_namespace.h"
+#include "catalog/pg_policy.h"
+#include "catalog/pg_proc.h"
+#include "catalog/pg_trigger.h"
+#include "catalog/pg_type.h"
+#include "nodes/nodeFuncs.h"
+#include "optimizer/optimizer.h"
+#include "utils/acl.h"
+#include "utils/fmgroids.h"
+#include "utils/lsyscache.h"
+#include "utils/partcache.h"
+#include "utils/rel.h"
+#include "utils/syscache.h"
+#include "utils/typcache.h"
+
+#include "base/compat.h"
+#include "command/command.h"
+#include "ddl/bindings/reparse.h"
+#include "ddl/catalog/object.h"
+#include "ddl/catalog/object_use.h"
+#include "ddl/catalog/stored_tree.h"
+#include "ddl/deparse/suspect.h"
+#include "ddl/deparse/table.h"
+#include "ddl/deparse/table_rules.h"
+#include "extensions/catalog.h"
+#include "gate/index_code_check.h"
+#include "snapshot/object_order.h"
+#include "tables/composite.h"
+#include "tables/origin_only.h"
+#include "tables/table.h"
+#include "values/expression_rules.h"
+#include "values/position.h"
+#include "values/value_text.h"
+
+void
+paxos_ddl_not_supported(const char *what, const char *hint)
+{
+	ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("%s is not supported for a consensus table", what),
+					hint ? errhint("%s", hint) : 0));
+}
+
+/* ------------------------------------------------------------------
+ * What a definition may contain
+ * ------------------------------------------------------------------
+ */
+
+void
+paxos_ddl_check_column_name(const char *name)
+{
+	static const char prefix[] = "........pg.dropped.";
+
+	if (strncmp(name, prefix, strlen(prefix)) == 0)
+		ereport(ERROR,
+				(errcode(ERRCODE_RESERVED_NAME), errmsg("column name \"%s\" is reserved", name),
+				 errdetail("A node that loads a snapshot would take it for a dropped column."),
+				 errhint("Choose another name.")));
+}
+
+void
+paxos_ddl_check_column_names(Oid relid)
+{
+	Relation rel = table_open(relid, AccessShareLock);
+
+	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
+	{
+		Form_pg_attribute att = TupleDescAttr(RelationGetDescr(rel), i);
+
+		if (!att->attisdropped)
+			paxos_ddl_check_column_name(NameStr(att->attname));
+	}
+	table_close(rel, AccessShareLock);
+}
+
+void
+paxos_ddl_check_collation(const char *column, Oid collation)
+{
+	if (!paxos_object_collation_is_shared(collation))
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("collation \"%s\" of column \"%s\" is not supported for a consensus table",
+						get_collation_name(collation), column),
+				 errdetail("Other nodes may lack it."),
+				 errhint("Use a collation of schema pg_catalog, or one that was made with "
+						 "CREATE COLLATION in a replicated database.")));
+}
+
+bool
+paxos_ddl_need_collation(PaxosDdlOp *op, Oid class_id, Oid object_id)
+{
+	if (class_id != CollationRelationId || !paxos_is_system_collation(object_id))
+		return false;
+	op->collations = list_append_unique_oid(op->collations, object_id);
+	return true;
+}
+
+bool
+paxos_ddl_need_object(PaxosDdlOp *op, const ObjectAddress *other)
+{
+	Oid extension = paxos_extension_of(other->classId, other->objectId);
+	int64 id;
+
+	if (paxos_ddl_need_collation(op, other->classId, other->objectId) ||
+		other->objectId < FirstNormalObjectId)
+		return true;
+	if (paxos_extension_trusted(other->classId, other->objectId))
+	{
+		op->extensions = list_append_unique_oid(op->extensions, extension);
+		return true;
+	}
+	if (paxos_object_place(other, &id) != PAXOS_PLACE_OBJECT)
+		return false;
+	paxos_object_need_use(op, id);
+	return true;
+}
+
+/* The table has no dependency on a collation inside a column's type, nor on a pinned one such as "unicode". */
+static void
+need_collations_within(PaxosDdlOp *op, Oid row_type)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_types_within(row_type))
+	{
+		TupleDesc desc;
+
+		if (get_typtype(lfirst_oid(lc)) == TYPTYPE_RANGE)
+			(void) paxos_ddl_need_collation(op, CollationRelationId,
+											get_range_collation(lfirst_oid(lc)));
+		if (get_typtype(lfirst_oid(lc)) != TYPTYPE_COMPOSITE)
+			continue;
+		desc = lookup_rowtype_tupdesc_copy(lfirst_oid(lc), -1);
+		for (int i = 0; i < desc->natts; i++)
+		{
+			if (!TupleDescAttr(desc, i)->attisdropped)
+				(void) paxos_ddl_need_collation(op, CollationRelationId,
+												TupleDescAttr(desc, i)->attcollation);
+		}
+	}
+}
+
+/*
+ * Everything that a new table (or index) consists of or refers to, by
+ * pg_depend; pinned objects, that is all of PostgreSQL's own, do not appear
+ * there.
+ */
+typedef struct Parts
+{
+	ObjectAddresses *list;
+	ObjectAddress *at; /* the same, in the order found */
+	int n;
+	int room;
+} Parts;
+
+static bool
+part_known(const Parts *parts, Oid class_id, Oid object_id)
+{
+	for (int i = 0; i < parts->n; i++)
+	{
+		if (parts->at[i].classId == class_id && parts->at[i].objectId == object_id)
+			return true;
+	}
+	return false;
+}
+
+static void
+part_add(Parts *parts, Oid class_id, Oid object_id)
+{
+	if (part_known(parts, class_id, object_id))
+		return;
+	if (parts->n == parts->room)
+	{
+		parts->room = parts->room == 0 ? 32 : parts->room * 2;
+		if (parts->at == NULL)
+			parts->at = palloc_array(ObjectAddress, parts->room);
+		else
+			parts->at = repalloc_array(parts->at, ObjectAddress, parts->room);
+	}
+	ObjectAddressSet(parts->at[parts->n], class_id, object_id);
+	parts->n++;
+}
+
+static bool
+is_plain_default(Form_pg_depend d)
+{
+	ObjectAddress column;
+
+	if (d->classid != AttrDefaultRelationId)
+		return false;
+	column = GetAttrDefaultColumnAddress(d->objid);
+	return get_attgenerated(column.objectId, (AttrNumber) column.objectSubId) == '\0';
+}
+
+static bool
+is_sequence(const ObjectAddress *object)
+{
+	return object->classId == RelationRelationId &&
+		   get_rel_relkind(object->objectId) == RELKIND_SEQUENCE;
+}
+
+static bool
+is_attribute(const ObjectAddress *object)
+{
+	return object->classId == RelationRelationId &&
+		   get_rel_relkind(object->objectId) == RELKIND_COMPOSITE_TYPE;
+}
+
+static Oid
+table_of_constraint(Oid constraint)
+{
+	HeapTuple tuple = SearchSysCache1(CONSTROID, ObjectIdGetDatum(constraint));
+	Oid table = InvalidOid;
+
+	if (HeapTupleIsValid(tuple))
+	{
+		table = ((Form_pg_constraint) GETSTRUCT(tuple))->conrelid;
+		ReleaseSysCache(tuple);
+	}
+	return table;
+}
+
+static bool
+is_check(Oid constraint)
+{
+	HeapTuple tuple = SearchSysCacheCopy1(CONSTROID, ObjectIdGetDatum(constraint));
+
+	return tuple != NULL && ((Form_pg_constraint) GETSTRUCT(tuple))->contype == CONSTRAINT_CHECK;
+}
+
+/* Is it a part of this consensus table, or of one above it? */
+static bool
+belongs_to(const Form_pg_depend d, Oid table)
+{
+	Oid owner = InvalidOid;
+
+	if (!OidIsValid(table))
+		return false;
+	if (d->refclassid == RelationRelationId)
+		owner = paxos_consensus_owner(d->refobjid);
+	else if (d->refclassid == ConstraintRelationId)
+		owner = table_of_constraint(d->refobjid);
+	return owner == table || (OidIsValid(owner) && get_rel_relispartition(table) &&
+							  list_member_oid(get_partition_ancestors(table), owner));
+}
+
+/* Every node prepares the constraints of a new column's domain, for which their functions must be as they were tried. */
+static void
+need_all(PaxosDdlOp *op, int64 id)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_object_order(list_make1(&id)))
+		paxos_object_need(op, ((PaxosOrderedObject *) lfirst(lc))->id);
+}
+
+/* Parents are checked where a table gets them (ddl/origin/inheritance.c). */
+static bool
+is_inheritance(const FormData_pg_depend *d)
+{
+	return d->classid == RelationRelationId && d->refclassid == RelationRelationId &&
+		   d->deptype == DEPENDENCY_NORMAL && get_rel_relkind(d->objid) == RELKIND_RELATION;
+}
+
+/* A column can draw from its own sequence.  A default that is just nextval() is set when all tables exist. */
+static bool
+may_name_sequence(Oid attrdef, Oid sequence)
+{
+	ObjectAddress column = GetAttrDefaultColumnAddress(attrdef);
+	Relation rel = table_open(column.objectId, AccessShareLock);
+	Oid table;
+	int32 attnum;
+	bool may = paxos_default_sequence(rel, (AttrNumber) column.objectSubId) == sequence ||
+			   (sequenceIsOwned(sequence, DEPENDENCY_AUTO, &table, &attnum) &&
+				table == column.objectId && attnum == column.objectSubId);
+
+	table_close(rel, AccessShareLock);
+	return may;
+}
+
+/*
+ * Of a dependency on a part of the table, or of a partitioned table above it.  An expression cannot name the table, its row
+ * type or an index: a snapshot creates the table in another schema, and the indexes later.
+ */
+static void
+check_reference(const FormData_pg_depend *d, const char *table)
+{
+	ObjectAddress used = {d->refclassid, d->refobjid, 0};
+	bool in_default = d->classid == AttrDefaultRelationId;
+	bool in_check = d->classid == ConstraintRelationId && is_check(d->objid);
+
+	if (d->deptype != DEPENDENCY_NORMAL || d->refobjsubid != 0)
+		return;
+	if (d->refclassid != TypeRelationId &&
+		(d->refclassid != RelationRelationId || !(in_default || in_check)))
+		return;
+	if (!in_default || !is_sequence(&used) || !may_name_sequence(d->objid, d->refobjid))
+		paxos_ddl_not_supported(psprintf("an expression that names %s, or a part of it,", table),
+								NULL);
+}
+
+/* In an index or a partition key.  A change of the columns would change its value, and nothing is rebuilt for that. */
+static void
+refuse_whole_row(const ObjectAddress *relation, const char *where)
+{
+	Bitmapset *columns = NULL;
+
+	pull_varattnos((Node *) paxos_stored_trees(relation), 1, &columns);
+	if (bms_is_member(InvalidAttrNumber - FirstLowInvalidHeapAttributeNumber, columns))
+		paxos_ddl_not_supported(psprintf("a whole-row reference in %s", where),
+								"Pass the columns that the expression needs instead of the row.");
+}
+
+static bool
+is_closed_to(Oid function, void *role)
+{
+	return PaxosFunctionAclCheck(function, *(Oid *) role) != ACLCHECK_OK;
+}
+
+static bool
+calls_closed_function(Node *node, Oid *role)
+{
+	return node != NULL && (check_functions_in_node(node, is_closed_to, role) ||
+							expression_tree_walker(node, calls_closed_function, role));
+}
+
+/* PostgreSQL checks EXECUTE at the first row, and the trial has none.  So the origin has to build such an index first. */
+static bool
+owner_lacks_execute(const ObjectAddress *index)
+{
+	Oid owner = paxos_object_owner(index);
+
+	return calls_closed_function((Node *) paxos_stored_trees(index), &owner);
+}
+
+static void
+check_column_types(Oid relid)
+{
+	Relation rel = table_open(relid, NoLock);
+
+	/* Only values that a session sends are checked (values/value_check.c). */
+	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
+	{
+		Form_pg_attribute att = TupleDescAttr(RelationGetDescr(rel), i);
+
+		if (att->atttypid == REGCONFIGOID && att->attgenerated != '\0')
+			paxos_ddl_not_supported("a generated column of type regconfig", "Use a trigger.");
+	}
+	table_close(rel, NoLock);
+}
+
+void
+paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, Oid parent)
+{
+	Relation depend = table_open(DependRelationId, AccessShareLock);
+	Parts parts = {0};
+
+	part_add(&parts, RelationRelationId, relid);
+
+	/* What depends on the new relation belongs to it: nothing else can yet. */
+	for (int i = 0; i < parts.n; i++)
+	{
+		ScanKeyData key[2];
+		SysScanDesc scan;
+		HeapTuple tuple;
+
+		ScanKeyInit(&key[0], Anum_pg_depend_refclassid, BTEqualStrategyNumber, F_OIDEQ,
+					ObjectIdGetDatum(parts.at[i].classId));
+		ScanKeyInit(&key[1], Anum_pg_depend_refobjid, BTEqualStrategyNumber, F_OIDEQ,
+					ObjectIdGetDatum(parts.at[i].objectId));
+		scan = systable_beginscan(depend, DependReferenceIndexId, true, NULL, 2, key);
+		while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+		{
+			Form_pg_depend d = (Form_pg_depend) GETSTRUCT(tuple);
+
+			part_add(&parts, d->classid, d->objid);
+		}
+		systable_endscan(scan);
+	}
+
+	for (int i = 0; i < parts.n; i++)
+	{
+		ScanKeyData key[2];
+		SysScanDesc scan;
+		HeapTuple tuple;
+
+		/* looked at when it was made (ddl/origin/policy.c), or when that of the parent was (ddl/origin/trigger.c) */
+		if (parts.at[i].classId == PolicyRelationId || parts.at[i].classId == TriggerRelationId)
+			continue;
+		paxos_reparse_check_names(parts.at[i].classId, parts.at[i].objectId);
+		ScanKeyInit(&key[0], Anum_pg_depend_classid, BTEqualStrategyNumber, F_OIDEQ,
+					ObjectIdGetDatum(parts.at[i].classId));
+		ScanKeyInit(&key[1], Anum_pg_depend_objid, BTEqualStrategyNumber, F_OIDEQ,
+					ObjectIdGetDatum(parts.at[i].objectId));
+		scan = systable_beginscan(depend, DependDependerIndexId, true, NULL, 2, key);
+		while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+		{
+			Form_pg_depend d = (Form_pg_depend) GETSTRUCT(tuple);
+			ObjectAddress other;
+			Oid extension;
+			int64 id;
+
+			/* what else initdb makes is everywhere (text search in English) */
+			if (paxos_ddl_need_collation(op, d->refclassid, d->refobjid) ||
+				d->refobjid < FirstNormalObjectId)
+				continue;
+			if (part_known(&parts, d->refclassid, d->refobjid))
+				check_reference(d, "its own table");
+			else if (belongs_to(d, parent))
+				check_reference(d, "the partitioned table");
+			if (d->refclassid == AccessMethodRelationId ||
+				part_known(&parts, d->refclassid, d->refobjid) || belongs_to(d, parent) ||
+				is_inheritance(d))
+				continue;
+			ObjectAddressSubSet(other, d->refclassid, d->refobjid, d->refobjsubid);
+			if (paxos_object_place(&other, &id) == PAXOS_PLACE_OBJECT &&
+				(d->refclassid != RelationRelationId || is_attribute(&other) ||
+				 (is_sequence(&other) && is_plain_default(d))))
+			{
+				ObjectAddress object;
+				int64 altered;
+				bool late = paxos_object_of_id(id, &object, &altered) && paxos_object_late(&object);
+
+				/* A snapshot creates it after the tables, and then sets the defaults that call it. */
+				if (late && (d->refclassid != ProcedureRelationId || !is_plain_default(d)))
+					ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+									errmsg("%s cannot be used by a consensus table",
+										   getObjectDescription(&other, false)),
+									errdetail("It refers to a consensus table itself.")));
+				paxos_object_need_use(op, id);
+				if (d->refclassid == TypeRelationId && paxos_type_is_origin_only(d->refobjid))
+					need_all(op, id);
+				continue;
+			}
+			if (d->refclassid == NamespaceRelationId)
+				continue;
+			if (d->refclassid == ProcedureRelationId && paxos_is_position(d->refobjid) &&
+				is_plain_default(d))
+			{
+				/* a member could have the library without the script that makes the function */
+				op->extensions = list_append_unique_oid(
+					op->extensions, getExtensionOfObject(d->refclassid, d->refobjid));
+				continue;
+			}
+			if (!is_sequence(&other) && paxos_object_place(&other, &id) == PAXOS_PLACE_TABLE)
+				ereport(ERROR,
+						(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						 errmsg("%s cannot be used by a consensus table",
+								getObjectDescription(&other, false)),
+						 errdetail("A node that joins the cluster creates each table by itself."),
+						 errhint("Use it in the body of a function instead.")));
+			extension = paxos_extension_of(d->refclassid, d->refobjid);
+			if (OidIsValid(extension) && paxos_extension_trusted(d->refclassid, d->refobjid))
+			{
+				op->extensions = list_append_unique_oid(op->extensions, extension);
+				continue;
+			}
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("%s cannot be used by a consensus table",
+						getObjectDescription(&other, false)),
+				 errdetail("It is local to this node."),
+				 is_sequence(&other)
+					 ? errhint("Make the column serial or an identity, create the sequence with "
+							   "paxos.ddl = 'all', or attach it to the column with ALTER "
+							   "SEQUENCE ... OWNED BY.")
+				 : OidIsValid(extension)
+					 ? paxos_extension_errhint_owner()
+					 : errhint("Use objects that are built in, replicated, or part of an "
+							   "extension.  Types and functions are replicated with paxos.ddl = "
+							   "'all', and other objects in a replicated database.")));
+		}
+		systable_endscan(scan);
+	}
+	table_close(depend, AccessShareLock);
+
+	for (int i = 0; i < parts.n; i++)
+	{
+		char kind = parts.at[i].classId == RelationRelationId
+						? get_rel_relkind(parts.at[i].objectId)
+						: '\0';
+
+		if (parts.at[i].classId != PolicyRelationId && parts.at[i].classId != TriggerRelationId)
+			paxos_reparse_check_calls(&parts.at[i]);
+		if (kind == RELKIND_INDEX || kind == RELKIND_PARTITIONED_INDEX)
+		{
+			refuse_whole_row(&parts.at[i], "an index");
+			paxos_check_key_types(parts.at[i].objectId);
+			op->runs_code |= owner_lacks_execute(&parts.at[i]);
+		}
+		if (kind == RELKIND_PARTITIONED_TABLE)
+			refuse_whole_row(&parts.at[i], "a partition key");
+		if (kind != RELKIND_RELATION && kind != RELKIND_PARTITIONED_TABLE)
+			continue;
+		paxos_ddl_check_column_names(parts.at[i].objectId);
+		need_collations_within(op, get_rel_type_id(parts.at[i].objectId));
+		paxos_origin_only_check_domains(parts.at[i].objectId);
+		check_column_types(parts.at[i].objectId);
+		paxos_code_check_table(op, parts.at[i].objectId);
+		paxos_portable_check_table(parts.at[i].objectId);
+		op->may_take_long |= paxos_portable_table_takes_long(parts.at[i].objectId);
+	}
+}

@@ -1,0 +1,137 @@
+/*
+ * clauses.c
+ *	  Clauses of CREATE TABLE and of constraints that consensus tables do not have.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "catalog/namespace.h"
+#include "catalog/pg_class.h"
+#include "commands/tablespace.h"
+#include "miscadmin.h"
+#include "utils/lsyscache.h"
+
+#include "ddl/deparse/table_rules.h"
+#include "ddl/origin/clauses.h"
+#include "ddl/origin/foreign_key.h"
+#include "tables/table.h"
+
+/* The catalogs do not record the default tablespace, so its name is never sent. */
+void
+paxos_ddl_check_tablespace(const char *name)
+{
+	if (name != NULL && get_tablespace_oid(name, false) != MyDatabaseTableSpace)
+		paxos_ddl_not_supported(
+			"a tablespace",
+			"Tablespaces are local to a node.  Use the database's default tablespace.");
+}
+
+/* What can be seen in the statement before it is tried. */
+void
+paxos_ddl_check_constraint_clauses(List *constraints)
+{
+	ListCell *lc;
+
+	foreach (lc, constraints)
+	{
+		Constraint *c = lfirst_node(Constraint, lc);
+
+		if (c->contype == CONSTR_FOREIGN)
+			paxos_ddl_not_supported("a foreign key among other clauses",
+									"Use ALTER TABLE ... ADD FOREIGN KEY in a separate statement.");
+		paxos_ddl_check_tablespace(c->indexspace);
+	}
+}
+
+static void
+check_constraints(CreateStmt *stmt, List *constraints)
+{
+	List *others = paxos_fkey_leave_out(constraints);
+
+	paxos_ddl_check_constraint_clauses(stmt->partbound != NULL ? constraints : others);
+}
+
+static void
+check_on_commit(OnCommitAction action)
+{
+	if (action != ONCOMMIT_NOOP)
+		ereport(ERROR, (errcode(ERRCODE_INVALID_TABLE_DEFINITION),
+						errmsg("ON COMMIT can only be used on temporary tables")));
+}
+
+void
+paxos_ddl_check_into(const IntoClause *into, Oid nsp)
+{
+	paxos_ddl_check_tablespace(into->tableSpaceName);
+	if (isAnyTempNamespace(nsp))
+		paxos_ddl_not_supported("TEMPORARY", "Add USING heap to create a local temporary table.");
+	check_on_commit(into->onCommit);
+}
+
+/* PostgreSQL's rule, which makes more sense to the user than that the other table is local. */
+static void
+check_same_persistence(const CreateStmt *stmt)
+{
+	Oid parent = RangeVarGetRelid(linitial(stmt->inhRelations), NoLock, false);
+	bool temporary = stmt->relation->relpersistence == RELPERSISTENCE_TEMP;
+
+	if (temporary != paxos_is_temporary_relation(parent))
+		ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
+						errmsg("cannot create a %s relation as partition of %s relation \"%s\"",
+							   temporary ? "temporary" : "permanent",
+							   temporary ? "permanent" : "temporary", get_rel_name(parent))));
+}
+
+void
+paxos_ddl_check_create_clauses(CreateStmt *stmt, bool partition)
+{
+	ListCell *lc;
+
+	if (stmt->partbound != NULL)
+		check_same_persistence(stmt);
+	if (stmt->relation->relpersistence == RELPERSISTENCE_TEMP)
+		paxos_ddl_not_supported("TEMPORARY", "Add USING heap to create a local temporary table.");
+	if (stmt->partbound != NULL && !partition)
+		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("a consensus table cannot be a partition of a local table"),
+						errhint("Add USING heap to create a local partition.")));
+	paxos_ddl_check_tablespace(stmt->tablespacename);
+	check_on_commit(stmt->oncommit);
+
+	paxos_ddl_check_constraint_clauses(stmt->constraints);
+	foreach (lc, stmt->tableElts)
+	{
+		Node *element = lfirst(lc);
+
+		if (IsA(element, ColumnDef))
+			check_constraints(stmt, ((ColumnDef *) element)->constraints);
+		else if (IsA(element, Constraint))
+			check_constraints(stmt, list_make1(element));
+	}
+}
+
+void
+paxos_ddl_notice_logged(const char *table)
+{
+	ereport(NOTICE, (errmsg("UNLOGGED is ignored for consensus table \"%s\"", table),
+					 errdetail("Its rows are replicated, and survive a crash.")));
+}
+
+static RangeVar *
+created_table(Node *stmt)
+{
+	return IsA(stmt, CreateStmt) ? ((CreateStmt *) stmt)->relation
+								 : castNode(CreateTableAsStmt, stmt)->into->rel;
+}
+
+/* Applications share state through unlogged tables, too.  A crash of one node must not empty its copy. */
+Node *
+paxos_ddl_make_logged(PaxosUtility *u, Node *stmt)
+{
+	if (created_table(stmt)->relpersistence != RELPERSISTENCE_UNLOGGED)
+		return stmt;
+	paxos_ddl_notice_logged(created_table(stmt)->relname);
+	created_table(paxos_utility_copy(u))->relpersistence = RELPERSISTENCE_PERMANENT;
+	return u->pstmt->utilityStmt;
+}

@@ -1,0 +1,71 @@
+/*
+ * members.h
+ *	  Before a statement is sent, the other members are asked whether they can
+ *	  carry it out.
+ */
+#ifndef PAXOS_DDL_ORIGIN_MEMBERS_H
+#define PAXOS_DDL_ORIGIN_MEMBERS_H
+
+#include "catalog/pg_cast.h"
+#include "nodes/pg_list.h"
+
+#include "command/command.h"
+
+/*
+ * Ask every other member that can be reached whether it could create this: a
+ * table (table_id 0) with its own name first and those of its keys' indexes, or
+ * an index of that table.  55000 if one could not (ddl/origin/members.c).
+ */
+extern void paxos_ddl_ask_members(const char *schema, const char *owner, int64 table_id,
+								  List *names);
+
+/*
+ * The same of a function, by its signature as to_regprocedure() reads it; or, if schema is
+ * not NULL, whether it could be made there.
+ */
+extern void paxos_ddl_ask_for_function(const char *function, const char *schema, const char *owner);
+extern void paxos_ddl_ask_to_try(const struct PaxosDdlOp *op);
+
+/* Only the part of that which concerns the local schemas that get an object (ddl/apply/target_schema.c). */
+extern void paxos_ddl_ask_target_schemas(const struct PaxosDdlOp *op);
+
+/* An expression that says why a member's schema of this name must not get an object of that owner, or is null. */
+extern char *paxos_ddl_schema_objection(const char *schema, const char *owner);
+
+/* As paxos_ddl_ask_members(), of one of the extension's own tables, which an older script lacks. */
+extern void paxos_ddl_ask_for_own_table(const char *name);
+
+/* The same of extensions, by OID: also if it has another version, or has it elsewhere. */
+extern void paxos_ddl_ask_extensions(List *extensions);
+
+/* The same without an error. */
+extern bool paxos_ddl_all_have_extensions(List *extensions);
+
+/* The same of collations in pg_catalog, by OID.  The list can be empty. */
+extern void paxos_ddl_ask_collations(List *collations);
+
+/* 55000 if a member that can be reached lacks one of these roles (ddl/origin/members.c). */
+extern void paxos_ddl_ask_roles(List *roles);
+
+/* Does a type, of this node alone, have the name that a table's row type would need? */
+extern bool paxos_ddl_type_in_the_way(const char *name, Oid nsp);
+
+/* Refuses (55000) if one of these roles, by name, is a superuser on another member. */
+extern void paxos_ddl_ask_namesakes(List *roles);
+
+/* Calls a function of schema paxos on the members that respond.  Returns false if one of them does. */
+extern bool paxos_ddl_all_answer_true(const char *function);
+
+/* 55000 if the query, in which $4 is the name of a role, returns an objection on some member. */
+extern void paxos_ddl_ask_about_role(const char *query, const char *role, const char *hint);
+
+/* The same with any text as $4. */
+extern void paxos_ddl_ask(const char *query, const char *argument, const char *hint);
+
+/* False while DDL is executed that will never be sent (convert/obstacles.c). */
+extern bool paxos_ddl_asks_members;
+
+/* For a local cast that replicated DDL uses: an error unless all nodes can be expected to have it. */
+extern void paxos_ddl_require_cast(const FormData_pg_cast *cast);
+
+#endif /* PAXOS_DDL_ORIGIN_MEMBERS_H */

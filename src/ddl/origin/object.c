@@ -1,0 +1,1269 @@
+/*
+ * object.c
+ *	  Objects that exist on every node (ddl/catalog/object.c), made, changed, granted and dropped where
+ *	  the statement is issued: tried, written down, sent.
+ *
+ * Which statements those are is the business of ddl/origin/object_statement.c.  A statement is tried in a
+ * subtransaction that is rolled back, so that every ordinary error comes up here.  It is written
+ * down anew: what it makes from the catalogs (ddl/deparse/object.c), a change by name
+ * (ddl/origin/object_clauses.c).  It is tried once more as the slot will carry it out, here and on every
+ * member (ddl/apply/object.c), and sent with the numbers of what it speaks of and needs.  Dropping is
+ * not tried as typed, for that would lock the consensus tables that use the object: who uses it is
+ * looked up.
+ *
+ * DROP ... CASCADE takes along what goes through the log, and with a schema the consensus
+ * tables in it.  Parts of other tables and objects go first (ddl/origin/cascade.c).  Local objects must be dropped before.  (A
+ * schema of this node alone goes with what is in it, those tables among it.)
+ *
+ * Privileges are checked here, and not at the slot.  PostgreSQL checks them in the trial, but looks up the name again for
+ * that, and can find another object than the command's.  So what the trial has done is compared with the command's object.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/dependency.h"
+#include "catalog/namespace.h"
+#include "catalog/pg_attrdef.h"
+#include "catalog/pg_cast.h"
+#include "catalog/pg_class.h"
+#include "catalog/pg_constraint.h"
+#include "catalog/pg_default_acl.h"
+#include "catalog/pg_extension.h"
+#include "catalog/pg_namespace.h"
+#include "catalog/pg_opfamily.h"
+#include "catalog/pg_policy.h"
+#include "catalog/pg_proc.h"
+#include "catalog/pg_rewrite.h"
+#include "catalog/pg_trigger.h"
+#include "catalog/pg_type.h"
+#include "commands/defrem.h"
+#include "commands/extension.h"
+#include "miscadmin.h"
+#include "storage/lmgr.h"
+#include "tcop/cmdtag.h"
+#include "tcop/utility.h"
+#include "utils/acl.h"
+#include "utils/builtins.h"
+#include "utils/formatting.h"
+#include "utils/guc.h"
+#include "utils/inval.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
+#include "utils/snapmgr.h"
+
+#include "base/address_list.h"
+#include "base/compat.h"
+#include "base/error.h"
+#include "base/utility.h"
+#include "command/command.h"
+#include "ddl/apply/adoption.h"
+#include "ddl/apply/object.h"
+#include "ddl/apply/origin_only.h"
+#include "ddl/bindings/loadable.h"
+#include "ddl/bindings/named_sequences.h"
+#include "ddl/bindings/needed_extension.h"
+#include "ddl/bindings/resolution.h"
+#include "ddl/bindings/simplified.h"
+#include "ddl/catalog/cascade.h"
+#include "ddl/catalog/matview.h"
+#include "ddl/catalog/object.h"
+#include "ddl/catalog/object_name.h"
+#include "ddl/catalog/object_use.h"
+#include "ddl/deparse/catalog.h"
+#include "ddl/deparse/object.h"
+#include "ddl/deparse/query.h"
+#include "ddl/deparse/round_trip.h"
+#include "ddl/deparse/suspect.h"
+#include "ddl/deparse/table_rules.h"
+#include "ddl/origin/attribute.h"
+#include "ddl/origin/cascade.h"
+#include "ddl/origin/members.h"
+#include "ddl/origin/object.h"
+#include "ddl/origin/object_clauses.h"
+#include "ddl/origin/restore.h"
+#include "ddl/origin/retry.h"
+#include "ddl/origin/statement.h"
+#include "ddl/origin/table.h"
+#include "ddl/origin/transaction.h"
+#include "ddl/trial/subject.h"
+#include "ddl/trial/trial.h"
+#include "gate/domain_constant.h"
+#include "gate/origin.h"
+#include "privileges/grant.h"
+#include "privileges/grant_option.h"
+#include "privileges/grantor.h"
+#include "privileges/kept_privileges.h"
+#include "privileges/owner_privileges.h"
+#include "roles/catalog_read.h"
+#include "sequences/alter.h"
+#include "sequences/deparse.h"
+#include "sequences/ordered_catalog.h"
+#include "sequences/origin.h"
+#include "sequences/owned_apply.h"
+#include "sequences/owned_catalog.h"
+#include "session/wait.h"
+#include "tables/origin_only.h"
+#include "tables/table.h"
+#include "writeset/referred.h"
+
+static void
+begin(PaxosUtility *u)
+{
+	paxos_ddl_begin_statement(
+		u, psprintf("replicated %s", GetCommandTagName(CreateCommandTag(u->pstmt->utilityStmt))));
+}
+
+static bool
+is_owned(const ObjectAddress *object)
+{
+	return has_privs_of_role(GetUserId(), paxos_object_owner(object));
+}
+
+bool
+paxos_object_send(PaxosUtility *u, PaxosDdlOp *op)
+{
+	char *lack = paxos_object_try(op);
+
+	if (lack != NULL)
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("the statement could not be executed: %s", lack),
+						errdetail("It failed in a trial run of what every node would execute.  "
+								  "Nothing has been sent.")));
+	paxos_needed_extensions_send(op);
+	paxos_named_sequences_send(op);
+	paxos_ddl_ask_to_try(op);
+	if (u->qc)
+		SetQueryCompletion(u->qc, CreateCommandTag(u->pstmt->utilityStmt), 0);
+	return paxos_ddl_submit(op);
+}
+
+/* ------------------------------------------------------------------
+ * Making one
+ * ------------------------------------------------------------------
+ */
+
+/* In the trial of a statement that has created or altered the object. */
+static void
+check_loadable(PaxosDdlOp *op, const ObjectAddress *object, bool has_new_text)
+{
+	paxos_need_subdictionary(op, object);
+	if (has_new_text)
+		paxos_loadable_check_new(object);
+	else
+		paxos_loadable_check_altered(object);
+	paxos_loadable_check(paxos_loadable_change(op, object));
+}
+
+/* Other nodes store its rows as those of a table. */
+static void
+check_matview(Oid relid)
+{
+	if (get_attname(relid, 1, true) == NULL)
+		paxos_ddl_not_supported("a materialized view without columns", NULL);
+	paxos_origin_only_check_domains(relid);
+	paxos_portable_check_table(relid);
+}
+
+/* A local function, view or schema that becomes replicated keeps its privileges.  It must not be more open elsewhere. */
+static void
+append_revoked_defaults(PaxosDdlOp *op, const ObjectAddress *object)
+{
+	bool is_local_view = object->classId == RelationRelationId &&
+						 get_rel_relkind(object->objectId) == RELKIND_VIEW &&
+						 paxos_object_id(object->classId, object->objectId) == 0;
+	bool is_new_schema = object->classId == NamespaceRelationId &&
+						 strcmp(paxos_schema_name(object->objectId), "public") != 0;
+	char *revoke;
+
+	if (object->classId != ProcedureRelationId && !is_new_schema && !is_local_view)
+		return;
+	revoke = paxos_revoked_defaults(object);
+	if (revoke != NULL)
+		op->sql = psprintf("%s; %s", op->sql, revoke);
+}
+
+/* In the trial of OWNED BY.  The table must be the command's first (sequences/owned_apply.c). */
+static bool
+need_owning_table(PaxosDdlOp *op, const ObjectAddress *object)
+{
+	Oid table;
+	int32 column;
+
+	if (!paxos_object_is_sequence(object) ||
+		!sequenceIsOwned(object->objectId, DEPENDENCY_AUTO, &table, &column))
+		return false;
+	if (paxos_table_id(table) == 0 || column <= 0)
+		paxos_object_refuse(object, "OWNED BY a system column, a view or a local table", NULL);
+	paxos_ddl_refuse_own(table, "OWNED BY");
+	paxos_object_need_table(op, paxos_table_id(table));
+	return true;
+}
+
+static void
+write_new(PaxosDdlOp *op, const ObjectAddress *object, Oid nsp)
+{
+	bool has_owner = paxos_object_has_owner(object);
+	Oid relation = paxos_object_relation(object);
+
+	/* The table that it is on must be the command's first (ddl/apply/object.c). */
+	if (OidIsValid(relation) && paxos_table_id(relation) != 0)
+		paxos_object_need_table(op, paxos_table_id(relation));
+	op->owner = GetUserNameFromId(has_owner || object->classId == DefaultAclRelationId
+									  ? paxos_object_owner(object)
+									  : GetUserId(),
+								  false);
+	op->schema = OidIsValid(nsp) ? paxos_schema_name(nsp) : "";
+	op->sql = paxos_object_exact_definition(object);
+	if (!superuser())
+		op->flags |= PAXOS_DDL_AS_OWNER;
+	if (has_owner && object->classId != NamespaceRelationId) /* which says whose it is */
+		op->sql = psprintf("%s; ALTER %s %s OWNER TO %s", op->sql, paxos_object_kind(object),
+						   paxos_object_name(object), quote_identifier(op->owner));
+
+	append_revoked_defaults(op, object);
+	if (need_owning_table(op, object))
+		op->sql = psprintf("%s; %s", op->sql, paxos_deparse_owned_by(object->objectId));
+	if (OidIsValid(nsp))
+	{
+		ObjectAddress schema;
+		int64 id;
+
+		ObjectAddressSet(schema, NamespaceRelationId, nsp);
+		id = paxos_object_id(schema.classId, schema.objectId);
+		if (id != 0)
+			paxos_object_need(op, id);
+	}
+	paxos_object_needs_new(op, object);
+	check_loadable(op, object, true);
+	if (object->classId == RelationRelationId && paxos_is_matview(object->objectId))
+		check_matview(object->objectId);
+}
+
+bool
+paxos_object_adopt(PaxosUtility *u, const ObjectAddress *object)
+{
+	PaxosDdlOp op = {.kind = PAXOS_DDL_CREATE_OBJECT, .flags = PAXOS_DDL_IF_NOT_EXISTS};
+
+	begin(u);
+	write_new(&op, object, paxos_object_schema(object));
+	return paxos_object_send(u, &op);
+}
+
+/* The family of a new operator class, which must be replicated; InvalidOid for other statements. */
+static Oid
+family_of_new(Node *stmt)
+{
+	CreateOpClassStmt *s = (CreateOpClassStmt *) stmt;
+	ObjectAddress family = {OperatorFamilyRelationId, InvalidOid, 0};
+
+	if (!IsA(stmt, CreateOpClassStmt))
+		return InvalidOid;
+	family.objectId = get_opfamily_oid(get_index_am_oid(s->amname, false), s->opfamilyname, false);
+	if (paxos_object_id(family.classId, family.objectId) == 0)
+		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("cannot add a replicated operator class to %s",
+							   getObjectDescription(&family, false)),
+						errdetail("The family is not replicated."),
+						errhint("Create a family for the class.")));
+	return family.objectId;
+}
+
+/* The access method decides which members of a new class belong to the family instead. */
+static void
+write_loose_members(PaxosDdlOp *op, Oid family, List *before)
+{
+	ObjectAddress object = {OperatorFamilyRelationId, family, 0};
+	StringInfoData sql;
+
+	initStringInfo(&sql);
+	appendStringInfoString(&sql, op->sql);
+	paxos_deparse_difference(&sql, before, paxos_deparse_loose_members(family));
+	op->sql = sql.data;
+	paxos_object_needs_new(op, &object);
+}
+
+/*
+ * Another schema can have become the first of the search path, and a relation's name can have passed to another.  An
+ * event trigger can have given a new object away.
+ */
+static bool
+is_other_than_meant(const ObjectAddress *object, Oid nsp, Oid relation, const List *changes)
+{
+	return paxos_object_relation(object) != relation ||
+		   ((OidIsValid(nsp) || object->classId == NamespaceRelationId) &&
+			paxos_object_has_owner(object) && !is_owned(object) &&
+			!paxos_subject_created(changes, object));
+}
+
+bool
+paxos_object_create(PaxosUtility *u, ObjectType type, Node *name, Oid relation, bool replace)
+{
+	PaxosDdlOp op = {0};
+	PaxosUtility trial_u = *u;
+	ObjectAddress object;
+	Oid nsp;
+	Oid family;
+	volatile bool redirected = false;
+
+	begin(u);
+	op.kind = PAXOS_DDL_CREATE_OBJECT;
+	nsp = paxos_object_creation_schema(type, name);
+	name = paxos_object_rename(type, name, nsp, NULL);
+	family = family_of_new(u->pstmt->utilityStmt);
+	(void) paxos_utility_copy(&trial_u);
+	if (IsA(u->pstmt->utilityStmt, CreateSchemaStmt) &&
+		((CreateSchemaStmt *) u->pstmt->utilityStmt)->if_not_exists)
+		op.flags |= PAXOS_DDL_IF_NOT_EXISTS;
+	if (IsA(u->pstmt->utilityStmt, CreateSeqStmt) &&
+		((CreateSeqStmt *) u->pstmt->utilityStmt)->if_not_exists)
+		op.flags |= PAXOS_DDL_IF_NOT_EXISTS;
+	if (replace)
+		op.flags |= PAXOS_DDL_REPLACE;
+	if (replace && type == OBJECT_VIEW && paxos_object_find(type, name, &object) &&
+		paxos_object_id(object.classId, object.objectId) != 0)
+		paxos_object_need(&op, paxos_object_id(object.classId, object.objectId));
+	PAXOS_TRIAL();
+	{
+		List *members = OidIsValid(family) ? paxos_deparse_loose_members(family) : NIL;
+		List *changes = paxos_subject_try(&trial_u);
+
+		if (!paxos_object_find(type, name, &object))
+		{
+			if (type != OBJECT_DEFACL) /* which need no row while they are the built-in ones */
+				elog(ERROR, "nothing was made");
+		}
+		else if (is_other_than_meant(&object, nsp, relation, changes))
+			redirected = true;
+		else
+			write_new(&op, &object, nsp);
+		if (OidIsValid(family) && !redirected)
+			write_loose_members(&op, family, members);
+	}
+	PAXOS_END_TRIAL();
+	return !redirected && (op.sql == NULL || paxos_object_send(u, &op));
+}
+
+/* ------------------------------------------------------------------
+ * Changing one
+ * ------------------------------------------------------------------
+ */
+
+static void check_may_drop(const ObjectAddress *object);
+
+static bool
+renames_within_type(const Node *stmt)
+{
+	return (IsA(stmt, AlterEnumStmt) && ((const AlterEnumStmt *) stmt)->oldVal != NULL) ||
+		   PaxosRenamesColumn(stmt);
+}
+
+/* Does it take the meaning from text that is on its way in write sets? */
+static bool
+changes_values(Node *stmt, const ObjectAddress *object)
+{
+	if (object->classId != TypeRelationId)
+		return false;
+	return renames_within_type(stmt) || IsA(stmt, AlterTableStmt) ||
+		   (IsA(stmt, AlterDomainStmt) && strchr("COV", ((AlterDomainStmt *) stmt)->subtype));
+}
+
+static bool
+changes_definition(Node *stmt)
+{
+	return !IsA(stmt, CommentStmt);
+}
+
+/* The body of a routine has its name before each parameter.  One whose text is wrong already can be renamed. */
+static bool
+rewrites_query(const Node *stmt, const ObjectAddress *object)
+{
+	if (IsA(stmt, RenameStmt))
+		return object->classId == ProcedureRelationId && paxos_round_trip_problem(object) == NULL;
+	if (IsA(stmt, AlterPolicyStmt))
+		return ((const AlterPolicyStmt *) stmt)->qual != NULL ||
+			   ((const AlterPolicyStmt *) stmt)->with_check != NULL;
+	return IsA(stmt, CreateFunctionStmt) || IsA(stmt, RuleStmt) || IsA(stmt, ViewStmt);
+}
+
+/* The two exceptions are written down from the catalogs, so they send nothing that the trial has not done. */
+static bool
+may_change(const Node *stmt, const ObjectAddress *object)
+{
+	return IsA(stmt, AlterDefaultPrivilegesStmt) || IsA(stmt, CreateTrigStmt) || is_owned(object);
+}
+
+static bool
+has_name(const ObjectAddress *object, const char *name)
+{
+	Relation catalog = table_open(object->classId, AccessShareLock);
+	HeapTuple row = get_catalog_object_by_oid(catalog, get_object_attnum_oid(object->classId),
+											  object->objectId);
+	bool isnull;
+	bool same = row != NULL &&
+				namestrcmp(DatumGetName(heap_getattr(row, get_object_attnum_name(object->classId),
+													 RelationGetDescr(catalog), &isnull)),
+						   name) == 0;
+
+	table_close(catalog, AccessShareLock);
+	return same;
+}
+
+/* The last one that the statement sets; NULL if none. */
+static const RoleSpec *
+new_owner(const Node *stmt)
+{
+	const RoleSpec *owner =
+		IsA(stmt, AlterOwnerStmt) ? ((const AlterOwnerStmt *) stmt)->newowner : NULL;
+	ListCell *lc;
+
+	foreach (lc, IsA(stmt, AlterTableStmt) ? ((const AlterTableStmt *) stmt)->cmds : NIL)
+	{
+		if (lfirst_node(AlterTableCmd, lc)->subtype == AT_ChangeOwner)
+			owner = lfirst_node(AlterTableCmd, lc)->newowner;
+	}
+	return owner;
+}
+
+/* DROP ATTRIBUTE IF EXISTS can have been tried on a type without the attribute, where it has changed nothing. */
+static bool
+has_dropped_attributes(const AlterTableStmt *stmt, Oid type)
+{
+	bool all_gone = true;
+	ListCell *lc;
+
+	foreach (lc, stmt->cmds)
+	{
+		const AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
+
+		if (cmd->subtype != AT_DropColumn)
+			return true;
+		all_gone &= get_attnum(get_typ_typrelid(type), cmd->name) == InvalidAttrNumber;
+	}
+	return all_gone;
+}
+
+/*
+ * A new owner, schema or name needs more privileges than ownership.  Has the trial given it to this object?  This also covers
+ * the statements that can succeed on another object without changing it (ddl/trial/subject.c).
+ */
+static bool
+has_taken_effect(const Node *stmt, const ObjectAddress *object)
+{
+	const RenameStmt *rename = (const RenameStmt *) stmt;
+
+	if (new_owner(stmt) != NULL)
+		return paxos_object_owner(object) == get_rolespec_oid(new_owner(stmt), false);
+	if (IsA(stmt, AlterObjectSchemaStmt))
+		return paxos_object_schema(object) ==
+			   get_namespace_oid(((const AlterObjectSchemaStmt *) stmt)->newschema, false);
+	if (IsA(stmt, RenameStmt) && rename->renameType != OBJECT_COLUMN &&
+		rename->renameType != OBJECT_ATTRIBUTE && rename->renameType != OBJECT_DOMCONSTRAINT)
+		return has_name(object, rename->newname);
+	if (IsA(stmt, AlterDomainStmt) && ((const AlterDomainStmt *) stmt)->subtype == 'V')
+		return OidIsValid(get_domain_constraint_oid(object->objectId,
+													((const AlterDomainStmt *) stmt)->name, true));
+	if (IsA(stmt, AlterTableStmt) && object->classId == TypeRelationId)
+		return has_dropped_attributes((const AlterTableStmt *) stmt, object->objectId);
+	return true;
+}
+
+/*
+ * For a role that may not change the object, so that PostgreSQL says why.  It accepts the owner or schema that the object
+ * has already.  If it accepts anything else, the name has passed to another object, and false is returned.
+ */
+static bool
+try_without_privilege(PaxosUtility *u, const ObjectAddress *object)
+{
+	Node *stmt = u->pstmt->utilityStmt;
+	PaxosUtility trial_u = *u;
+
+	(void) paxos_utility_copy(&trial_u);
+	PAXOS_TRIAL();
+	{
+		paxos_utility_next(&trial_u);
+	}
+	PAXOS_END_TRIAL();
+	return (IsA(stmt, AlterOwnerStmt) || IsA(stmt, AlterObjectSchemaStmt)) &&
+		   has_taken_effect(stmt, object);
+}
+
+/* REASSIGN OWNED reaches replicated objects before the members of extensions that they use. */
+static bool
+changes_only_owner(const Node *stmt)
+{
+	const List *cmds = IsA(stmt, AlterTableStmt) ? ((const AlterTableStmt *) stmt)->cmds : NIL;
+
+	return IsA(stmt, AlterOwnerStmt) ||
+		   (list_length(cmds) == 1 &&
+			linitial_node(AlterTableCmd, cmds)->subtype == AT_ChangeOwner);
+}
+
+bool
+paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
+{
+	Node *stmt = u->pstmt->utilityStmt;
+	PaxosDdlOp op = {0};
+	PaxosUtility trial_u = *u;
+	StringInfoData sql;
+	int64 id = paxos_object_id(object->classId, object->objectId);
+	PaxosObjectBefore before;
+	Oid relation;
+	char *volatile validated = NULL;
+	List *volatile outdated = NIL;
+	ListCell *lc;
+
+	begin(u);
+	if (id == 0 || !paxos_ddl_lock_before_trial(object))
+		return false;
+	before.kind = paxos_object_kind(object);
+	before.name = paxos_object_name(object);
+	before.properties = paxos_deparse_properties(object);
+	relation = paxos_object_relation(object);
+	initStringInfo(&sql);
+	op.kind = changes_definition(stmt) ? PAXOS_DDL_ALTER_OBJECT : PAXOS_DDL_NOTE_OBJECT;
+	op.schema = before.name;
+	op.owner = GetUserNameFromId(paxos_object_owner(object), false);
+	if ((IsA(stmt, CreateFunctionStmt) || IsA(stmt, AlterFunctionStmt)) && !superuser())
+		op.flags |= PAXOS_DDL_AS_OWNER;
+	paxos_object_need(&op, id);
+	if (OidIsValid(relation) && paxos_table_id(relation) != 0)
+		paxos_object_need_table(&op, paxos_table_id(relation));
+
+	/* From here on, a new owner makes the command fail. */
+	if (!may_change(stmt, object))
+		return try_without_privilege(u, object);
+	if (changes_values(stmt, object))
+	{
+		op.flags |= PAXOS_DDL_VALUES;
+		foreach (lc, paxos_object_tables(object))
+			paxos_object_need_table(&op, *(int64 *) lfirst(lc));
+	}
+
+	(void) paxos_utility_copy(&trial_u);
+	PAXOS_TRIAL();
+	{
+		int nest_level;
+		PaxosDdlOp needs = {0};
+		bool has_new_text = rewrites_query(stmt, object);
+
+		if (IsA(stmt, AlterTableStmt) && (op.flags & PAXOS_DDL_VALUES) != 0)
+			paxos_attributes_check_users(object->objectId, (AlterTableStmt *) stmt);
+		if ((paxos_subject_missed(paxos_subject_try(&trial_u), object) &&
+			 !IsA(stmt, CommentStmt)) ||
+			!has_taken_effect(stmt, object))
+			paxos_subject_report_missed(before.name);
+		if (paxos_owned_by_statement(stmt) != NIL)
+			(void) need_owning_table(&op, object);
+		nest_level = paxos_deparse_begin();
+		paxos_deparse_object_change(&sql, stmt, object, &before);
+		AtEOXact_GUC(true, nest_level);
+
+		/* Default privileges that are the built-in ones again have no row. */
+		if (getObjectIdentity(object, true) == NULL)
+			op.kind = PAXOS_DDL_DROP_OBJECT;
+		if (op.kind == PAXOS_DDL_ALTER_OBJECT)
+		{
+			paxos_domain_forget_simplified();
+			(void) paxos_object_definition(object); /* for what is refused */
+			foreach (lc, lcons((void *) object, list_copy(paxos_object_relatives(object))))
+			{
+				if (changes_only_owner(stmt))
+					paxos_object_needs(&needs, lfirst(lc));
+				else
+					paxos_object_needs_new(&needs, lfirst(lc));
+			}
+			for (int i = 0; i < needs.n_objects; i++)
+				paxos_object_need(&op, needs.object_ids[i]);
+			op.object_extensions = needs.object_extensions;
+			op.sequences = needs.sequences;
+
+			/* types that have tables for fields are nobody's column (ddl/catalog/object.c) */
+			for (int i = 0; i < needs.n_tables && (op.flags & PAXOS_DDL_VALUES) == 0; i++)
+				paxos_object_need_table(&op, needs.table_ids[i]);
+			check_loadable(&op, object, has_new_text);
+		}
+		for (int i = 0; (op.flags & PAXOS_DDL_VALUES) != 0 && i < op.n_tables; i++)
+		{
+			Oid table = paxos_table_relid(op.table_ids[i]);
+
+			paxos_origin_only_check_domains(table);
+			if (IsA(stmt, AlterTableStmt))
+				outdated =
+					list_concat(outdated, paxos_attributes_check_table(table, object->objectId,
+																	   (AlterTableStmt *) stmt));
+			else if (renames_within_type(stmt))
+				outdated = list_concat(outdated, paxos_names_check_table(table, object->objectId));
+			else if (IsA(stmt, AlterDomainStmt) && ((AlterDomainStmt *) stmt)->subtype != 'V')
+				outdated =
+					list_concat(outdated, paxos_domain_outdated_indexes(table, object->objectId));
+		}
+		if (IsA(stmt, AlterDomainStmt))
+		{
+			if (strchr("CXON", ((AlterDomainStmt *) stmt)->subtype))
+				paxos_simplified_check_domain(object);
+			if (((AlterDomainStmt *) stmt)->subtype == 'C' && paxos_object_tables(object) != NIL)
+				paxos_portable_check_domain(object->objectId);
+			validated = paxos_domain_validated_by_origin((AlterDomainStmt *) stmt, object);
+		}
+		if (IsA(stmt, AlterObjectSchemaStmt))
+		{
+			int64 schema = paxos_object_id(NamespaceRelationId, paxos_object_schema(object));
+
+			if (schema != 0)
+				paxos_object_need(&op, schema);
+		}
+	}
+	PAXOS_END_TRIAL();
+	if (IsA(stmt, AlterSeqStmt))
+		paxos_sequence_unlock(object);
+	op.sql = sql.data;
+
+	/* ALTER has found its properties as it sets them. */
+	if (sql.len == 0 && paxos_deparse_is_catalog_object(object))
+		return true;
+
+	/* Rows can have come since the trial.  As a step of a transaction, the command leaves the tables locked. */
+	op.runs_code = validated != NULL && op.n_tables > 0;
+	if (outdated != NIL)
+		paxos_ddl_continue_as_transaction();
+	if (!paxos_object_send(u, &op))
+		return false;
+	foreach (lc, outdated)
+		paxos_ddl_rebuild_index(lfirst_oid(lc));
+	if (op.runs_code)
+		paxos_origin_only_check_rows(object->objectId, validated);
+	return true;
+}
+
+/* A dump has OWNED BY for the serial columns of local tables, too, but creates their sequences like any other. */
+static bool
+skips_owned_by(const ObjectAddress *sequence, const List *names)
+{
+	Oid table = paxos_owned_by_table(names);
+
+	if (OidIsValid(paxos_sequence_object_table(sequence->objectId)))
+		return false;
+	if (!OidIsValid(table) || paxos_table_id(table) != 0 || !paxos_restoring())
+		return equal(names, list_make1(makeString("none")));
+	ereport(WARNING, (errmsg("OWNED BY is ignored for replicated sequence \"%s\"",
+							 paxos_relation_name(sequence->objectId)),
+					  errdetail("\"%s\" is not a consensus table.", paxos_relation_name(table))));
+	return true;
+}
+
+bool
+paxos_object_alter_sequence(PaxosUtility *u, const ObjectAddress *object)
+{
+	PaxosUtility others = *u;
+	AlterSeqStmt *stmt = (AlterSeqStmt *) paxos_utility_copy(&others);
+	bool has_owned_by = false;
+	ListCell *lc;
+
+	if (!PaxosOwnsRelation(object->objectId, GetUserId()))
+		aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_SEQUENCE, paxos_relation_name(object->objectId));
+	stmt->options = paxos_sequence_others(object->objectId, stmt->options);
+	foreach (lc, stmt->options)
+	{
+		const List *names = paxos_owned_by(list_make1(lfirst(lc)));
+
+		if (names == NIL)
+			continue;
+		if (has_owned_by)
+			ereport(ERROR,
+					(errcode(ERRCODE_SYNTAX_ERROR), errmsg("conflicting or redundant options")));
+		has_owned_by = true;
+		if (skips_owned_by(object, names))
+			stmt->options = foreach_delete_current (stmt->options, lc);
+	}
+	if (stmt->options == NIL)
+	{
+		if (u->qc)
+			SetQueryCompletion(u->qc, CMDTAG_ALTER_SEQUENCE, 0);
+		return true;
+	}
+
+	/* Only the trial compares the position with the new bounds, so it needs the current range. */
+	if (paxos_is_ordered(object->objectId))
+	{
+		(void) paxos_wait_read_index();
+		AcceptInvalidationMessages();
+	}
+	return paxos_object_change(&others, object);
+}
+
+/* ------------------------------------------------------------------
+ * GRANT and REVOKE
+ * ------------------------------------------------------------------
+ */
+
+/* The grantor looks up the name on each node, with the types of a function's arguments. */
+static void
+require_usage_for_name(PaxosDdlOp *op, const ObjectAddress *object)
+{
+	Oid *types = NULL;
+	int n_types = 0;
+
+	(void) paxos_ddl_role_may(op, paxos_object_schema(object), ACL_USAGE);
+	if (object->classId == ProcedureRelationId)
+		(void) get_func_signature(object->objectId, &types, &n_types);
+	for (int i = 0; i < n_types; i++)
+	{
+		ObjectAddress type = {TypeRelationId, types[i], 0};
+
+		(void) paxos_ddl_role_may(op, paxos_object_schema(&type), ACL_USAGE);
+	}
+}
+
+/* All of them are ours. */
+bool
+paxos_object_grant(PaxosUtility *u, GrantStmt *stmt, List *objects)
+{
+	PaxosDdlOp op = {0};
+	StringInfoData sql;
+	List *roles = NIL;
+	Oid grantor = InvalidOid;
+	px_slot defined = paxos_define_last_visible();
+	bool on_members = false;
+	ListCell *lc;
+
+	begin(u);
+	paxos_ddl_try_grant(u);
+	objects = paxos_grantable_objects(objects);
+	if (objects == NIL)
+		return true;
+	initStringInfo(&sql);
+	op.kind = PAXOS_DDL_NOTE_OBJECT;
+	foreach (lc, objects)
+	{
+		ObjectAddress *object = lfirst(lc);
+		int64 id = paxos_object_id(object->classId, object->objectId);
+		Oid role;
+
+		if (id == 0)
+			return false;
+		role = paxos_grantor(stmt, object);
+		on_members |= paxos_grant_depends_on_members(stmt, object, role);
+		paxos_grantor_check_same(grantor, role);
+		grantor = role;
+		if (op.schema == NULL)
+			op.schema = paxos_object_name(object);
+		paxos_object_need(&op, id);
+		appendStringInfoString(&sql, sql.len > 0 ? "; " : "");
+		paxos_deparse_privileges(&sql, stmt);
+		appendStringInfo(&sql, " ON %s %s",
+						 object->classId == RelationRelationId ? "TABLE"
+															   : paxos_object_kind(object),
+						 paxos_object_name(object));
+		paxos_deparse_grantees(&sql, stmt, &roles);
+	}
+	op.owner = GetUserNameFromId(grantor, false);
+	foreach (lc, objects)
+		require_usage_for_name(&op, lfirst(lc));
+	op.sql = sql.data;
+	if (!paxos_object_send(u, &op))
+		return false;
+	if (on_members && paxos_ddl_in_transaction)
+		paxos_define_depends_on_all(defined);
+	return true;
+}
+
+/* ------------------------------------------------------------------
+ * DROP
+ * ------------------------------------------------------------------
+ */
+
+/* In PostgreSQL's words. */
+static char *
+describe_for_owner(const ObjectAddress *object)
+{
+	const char *kind = paxos_object_kind(object);
+	Oid oid = object->objectId;
+
+	switch (object->classId)
+	{
+		case TypeRelationId:
+			return psprintf("type %s", format_type_be(oid));
+		case ProcedureRelationId:
+			return psprintf("%s %s",
+							get_func_prokind(oid) == PROKIND_AGGREGATE   ? "aggregate"
+							: get_func_prokind(oid) == PROKIND_PROCEDURE ? "procedure"
+																		 : "function",
+							get_func_name(oid));
+		case PolicyRelationId:
+		case RewriteRelationId:
+		case TriggerRelationId:
+			return psprintf("relation %s", get_rel_name(paxos_object_relation(object)));
+		default:
+			return psprintf("%s %s", asc_tolower(kind, strlen(kind)),
+							object->classId == RelationRelationId ? get_rel_name(oid)
+																  : paxos_object_name(object));
+	}
+}
+
+static void
+check_may_drop(const ObjectAddress *object)
+{
+	Oid nsp = paxos_object_schema(object);
+	Oid owner = paxos_object_owner(object);
+
+	/* No statement names default privileges.  They go with a schema, whose owner has been checked. */
+	if (object->classId != DefaultAclRelationId && !has_privs_of_role(GetUserId(), owner) &&
+		!(OidIsValid(nsp) && PaxosOwnsSchema(nsp, GetUserId())))
+		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+						errmsg("must be owner of %s", describe_for_owner(object))));
+}
+
+/* PostgreSQL records no dependency on a cast, so its users are found by dropping it in a trial. */
+static void
+check_cast_unused(const PaxosDdlOp *op, const ObjectAddress *cast)
+{
+	PAXOS_TRIAL();
+	{
+		PaxosChange *change = paxos_loadable_change(op, cast);
+
+		performDeletion(cast, DROP_RESTRICT, PERFORM_DELETION_QUIETLY);
+		CommandCounterIncrement();
+		paxos_loadable_check(change);
+	}
+	PAXOS_END_TRIAL();
+}
+
+/* This one, which would go with it. */
+static void
+check_no_extension(Oid nsp)
+{
+	Oid extension = get_extension_oid("paxos_ext", false);
+	ObjectAddress schema;
+	ListCell *lc;
+
+	ObjectAddressSet(schema, NamespaceRelationId, nsp);
+	foreach (lc, paxos_object_uses(paxos_object_parts(&schema)))
+	{
+		PaxosUse *use = lfirst(lc);
+
+		if (use->user.classId == ExtensionRelationId && use->user.objectId == extension)
+			ereport(ERROR, (errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
+							errmsg("cannot drop schema %s because extension paxos_ext is in it",
+								   get_namespace_name(nsp)),
+							errhint("Drop the other objects in it instead.  CREATE EXTENSION "
+									"paxos_ext SCHEMA ... installs the extension in another "
+									"schema.")));
+	}
+}
+
+/*
+ * Those named and, with CASCADE, what uses them, and the tables that stand in a schema among
+ * them; errors for what may not go.
+ */
+typedef struct Going
+{
+	List *objects; /* of ObjectAddress * */
+	List *tables;  /* of ObjectAddress * */
+	List *others;  /* of ObjectAddress *, which a later command drops */
+	List *parts;   /* of PaxosUse *, by what ddl/origin/cascade.c drops first */
+} Going;
+
+/* A table goes with its schema and with its parents, and a materialized view also with what its query uses. */
+static bool
+goes_as_a_whole(const PaxosUse *use, Oid table)
+{
+	if (use->used.classId == NamespaceRelationId)
+		return get_rel_namespace(table) == use->used.objectId;
+	if (use->user.classId == RelationRelationId && use->user.objectId == table)
+		return use->user.objectSubId == 0 || paxos_is_matview(table);
+	return use->user.classId == RewriteRelationId;
+}
+
+/* A domain outlives its constraints, a view its defaults, and a composite type its attributes. */
+static bool
+leaves_its_object(const ObjectAddress *user)
+{
+	return user->classId == ConstraintRelationId || user->classId == AttrDefaultRelationId ||
+		   (user->objectSubId != 0 && get_rel_relkind(user->objectId) == RELKIND_COMPOSITE_TYPE);
+}
+
+static void
+refuse_cascade(const Going *going, const PaxosUse *use, const char *why)
+{
+	ereport(
+		ERROR,
+		(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+		 errmsg("cannot drop %s with CASCADE: %s uses %s",
+				getObjectDescription(
+					linitial(going->others != NIL ? going->others : going->objects), false),
+				getObjectDescription(&use->user, false), getObjectDescription(&use->used, false)),
+		 errdetail_internal("%s", why), errhint("Drop it first, in a separate statement.")));
+}
+
+static void
+add_user(Going *going, PaxosUse *use)
+{
+	ObjectAddress *user = palloc(sizeof(ObjectAddress));
+	PaxosPlace place;
+	int64 altered;
+	int64 id;
+
+	place = paxos_object_place(&use->user, &id);
+	if (place == PAXOS_PLACE_OBJECT && paxos_object_of_id(id, user, &altered))
+	{
+		if (leaves_its_object(&use->user))
+			going->parts = lcons(use, going->parts); /* before the columns of typed tables */
+		else if (!paxos_has_address(going->objects, user->classId, user->objectId))
+			going->objects = lappend(going->objects, user);
+		return;
+	}
+	if (use->user.classId == RewriteRelationId && use->used.classId == RelationRelationId &&
+		paxos_is_consensus_table(use->used.objectId) &&
+		paxos_is_temporary_view(paxos_object_relation(&use->user)))
+		return; /* ddl/apply/temporary.c */
+	if (place != PAXOS_PLACE_TABLE)
+		refuse_cascade(going, use,
+					   "That is local to this node, but the statement runs on all nodes.");
+	ObjectAddressSet(*user, RelationRelationId, paxos_table_relid(id));
+	if (paxos_has_address(going->tables, user->classId, user->objectId))
+		return;
+	if (going->objects != NIL && goes_as_a_whole(use, user->objectId))
+		going->tables = lappend(going->tables, user);
+	else
+		going->parts = lappend(going->parts, use);
+}
+
+static void
+add_users(Going *going)
+{
+	int n;
+
+	do
+	{
+		List *parts = list_copy(going->others);
+		List *uses;
+		ListCell *lc;
+
+		n = list_length(going->objects) + list_length(going->tables);
+		going->parts = NIL;
+		foreach (lc, list_concat_copy(going->objects, going->tables))
+			parts = list_concat(parts, paxos_object_parts(lfirst(lc)));
+		uses = paxos_object_uses(parts);
+		foreach (lc, uses)
+		{
+			ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
+
+			if (!paxos_object_goes_with(user, parts))
+				continue;
+			if (!paxos_is_family_member(user->classId) &&
+				!paxos_has_address(going->objects, user->classId, user->objectId))
+				going->objects = lappend(going->objects, user);
+			uses = foreach_delete_current (uses, lc);
+		}
+		foreach (lc, uses)
+			add_user(going, lfirst(lc));
+	} while (list_length(going->objects) + list_length(going->tables) > n);
+}
+
+/* Dropping one part can take others along, so the users are looked up again each time. */
+static Going
+drop_parts(List *objects, List *tables, List *others, DropBehavior behavior)
+{
+	for (;;)
+	{
+		Going going = {list_copy(objects), list_copy(tables), others};
+		ListCell *lc;
+
+		add_users(&going);
+		if (behavior == DROP_RESTRICT)
+			paxos_cascade_restrict(objects); /* again, for users that have come meanwhile */
+		if (going.parts == NIL)
+			return going;
+		foreach (lc, going.parts)
+		{
+			if (paxos_cascade_drop_part(lfirst(lc)))
+				break;
+		}
+		if (lc == NULL)
+			refuse_cascade(&going, linitial(going.parts), "That is inherited from another table.");
+	}
+}
+
+/* False if one of the objects has been dropped meanwhile. */
+static bool
+write_drop(PaxosDdlOp *op, const Going *going)
+{
+	StringInfoData sql;
+	ListCell *lc;
+
+	initStringInfo(&sql);
+	op->schema = "";
+	op->owner = GetUserNameFromId(GetUserId(), false);
+	foreach (lc, going->objects)
+	{
+		ObjectAddress *object = lfirst(lc);
+		int64 id = paxos_object_id(object->classId, object->objectId);
+
+		if (id == 0)
+			return false;
+		paxos_object_need(op, id);
+		if (object->classId == DefaultAclRelationId)
+			paxos_deparse_difference(&sql, paxos_deparse_properties(object), NIL);
+		else
+			appendStringInfo(&sql, "%sDROP %s %s", sql.len > 0 ? "; " : "",
+							 paxos_object_kind(object), paxos_object_name(object));
+	}
+	foreach (lc, going->tables)
+	{
+		ObjectAddress *table = lfirst(lc);
+
+		paxos_object_need_table(op, paxos_table_id(table->objectId));
+		appendStringInfo(&sql, "; DROP TABLE %s", paxos_qualified_name(table->objectId));
+	}
+	op->sql = sql.data;
+	return true;
+}
+
+bool
+paxos_object_drop_users(PaxosUtility *u, List *parts)
+{
+	PaxosDdlOp op = {.kind = PAXOS_DDL_DROP_OBJECT};
+	Going going;
+
+	paxos_ddl_continue_as_transaction();
+	going = drop_parts(NIL, NIL, parts, DROP_CASCADE);
+	return going.objects == NIL || (write_drop(&op, &going) && paxos_object_send(u, &op));
+}
+
+/* These objects get a new owner with their relation, which the command would not notice.  So that is checked under its lock. */
+static List *
+owning_relations(const DropStmt *stmt, const List *named)
+{
+	List *relids = NIL;
+	ListCell *lc;
+
+	if (superuser() || (stmt->removeType != OBJECT_POLICY && stmt->removeType != OBJECT_RULE &&
+						stmt->removeType != OBJECT_TRIGGER))
+		return NIL;
+	foreach (lc, named)
+		relids = lappend_oid(relids, paxos_object_relation(lfirst(lc)));
+	return relids;
+}
+
+/* tables: consensus tables that go, too (paxos_object_empty_schemas()). */
+bool
+paxos_object_drop(PaxosUtility *u, DropStmt *stmt, List *named, List *tables)
+{
+	PaxosDdlOp op = {.kind = PAXOS_DDL_DROP_OBJECT};
+	Going going;
+	List *contents = list_copy(tables); /* of a local schema */
+	List *relations;
+	List *cascade;
+	ListCell *lc;
+
+	begin(u);
+	foreach (lc, named)
+	{
+		ObjectAddress *object = lfirst(lc);
+
+		check_may_drop(object);
+		if (object->classId == CastRelationId && !paxos_ddl_lock_before_trial(object))
+			return false;
+		if (object->classId == CastRelationId)
+			check_cast_unused(&op, object);
+		if (object->classId == NamespaceRelationId)
+			check_no_extension(object->objectId);
+		else if (stmt->removeType == OBJECT_SCHEMA && object->classId != DefaultAclRelationId)
+			contents = lappend(contents, object);
+	}
+	cascade = list_concat(paxos_cascade_describe(contents),
+						  paxos_cascade_from(list_concat_copy(named, tables)));
+	if (stmt->behavior == DROP_RESTRICT)
+		paxos_cascade_restrict(named);
+	going = drop_parts(named, tables, NIL, stmt->behavior);
+
+	/* The remaining users of a cast that goes along are found only when it is gone (ddl/bindings/loadable.c). */
+	foreach (lc, stmt->removeType != OBJECT_CAST ? going.objects : NIL)
+	{
+		if (((ObjectAddress *) lfirst(lc))->classId == CastRelationId)
+			paxos_ddl_continue_as_transaction();
+	}
+	if (!write_drop(&op, &going))
+		return false;
+
+	/* Dropping the parts can have taken any time.  From here on, a new owner or schema makes the command fail. */
+	AcceptInvalidationMessages();
+	foreach (lc, named)
+		check_may_drop(lfirst(lc));
+	foreach (lc, tables)
+		paxos_ddl_check_may_drop(((ObjectAddress *) lfirst(lc))->objectId, OBJECT_TABLE);
+	relations = owning_relations(stmt, named);
+	if (relations != NIL)
+		paxos_ddl_continue_as_transaction();
+	if (!paxos_object_send(u, &op))
+		return false;
+	foreach (lc, relations)
+	{
+		if (!PaxosOwnsRelation(lfirst_oid(lc), GetUserId()))
+			aclcheck_error(ACLCHECK_NOT_OWNER, stmt->removeType, get_rel_name(lfirst_oid(lc)));
+	}
+	paxos_ddl_notice_cascade(cascade);
+	return true;
+}
+
+/* The consensus tables that stand in a schema; of ObjectAddress *. */
+static List *
+tables_in(Oid nsp)
+{
+	List *tables = NIL;
+	ListCell *lc;
+
+	foreach (lc, paxos_ddl_texts_of("SELECT t.relid::oid::text FROM paxos.tables t JOIN"
+									" pg_class c ON c.oid = t.relid WHERE c.relnamespace = $1::oid"
+									" ORDER BY t.table_id",
+									nsp))
+		tables = paxos_append_address(tables, RelationRelationId, atooid(lfirst(lc)));
+	return tables;
+}
+
+/*
+ * The schema of that name, if the user owns it.  Waits for the transactions that are changing it or putting objects into it.
+ * The lock that remains preserves its name and owner, and is not in the learner's way.
+ */
+static Oid
+lock_own_schema(const char *name)
+{
+	for (;;)
+	{
+		Oid nsp = get_namespace_oid(name, true);
+
+		if (!OidIsValid(nsp) || !PaxosOwnsSchema(nsp, GetUserId()))
+			return InvalidOid;
+		LockDatabaseObject(NamespaceRelationId, nsp, 0, AccessExclusiveLock);
+		paxos_schema_keep_name(nsp);
+		UnlockDatabaseObject(NamespaceRelationId, nsp, 0, AccessExclusiveLock);
+		if (get_namespace_oid(name, true) == nsp && PaxosOwnsSchema(nsp, GetUserId()))
+			return nsp;
+	}
+}
+
+/*
+ * DROP SCHEMA of a schema that is this node's own: what exists on every node in it
+ * goes from all of them first, and PostgreSQL drops the rest, here.  False as everywhere.
+ */
+bool
+paxos_object_empty_schemas(PaxosUtility *u, DropStmt *stmt)
+{
+	List *tables = NIL;
+	List *objects = NIL;
+	List *seen = NIL;
+	DropStmt *instead = makeNode(DropStmt);
+	PaxosUtility part = *u;
+	ListCell *lc;
+	ListCell *lo;
+
+	foreach (lc, stmt->objects)
+	{
+		Oid nsp = lock_own_schema(strVal(lfirst(lc)));
+		ObjectAddress schema = {NamespaceRelationId, nsp, 0};
+
+		if (!OidIsValid(nsp) && stmt->missing_ok &&
+			!OidIsValid(get_namespace_oid(strVal(lfirst(lc)), true)))
+			continue;
+		if (!OidIsValid(nsp))
+			return true; /* PostgreSQL raises the error */
+		if (list_member_oid(seen, nsp))
+			continue;
+		seen = lappend_oid(seen, nsp);
+		foreach (lo, paxos_object_uses(list_make1(&schema)))
+		{
+			ObjectAddress *user = &((PaxosUse *) lfirst(lo))->user;
+
+			/* Default privileges are in no schema, and need no CASCADE. */
+			if (user->classId == DefaultAclRelationId)
+				objects = lappend(objects, user);
+			else if (stmt->behavior != DROP_CASCADE)
+				return true;
+		}
+		if (stmt->behavior != DROP_CASCADE)
+			continue;
+		check_no_extension(nsp);
+		tables = list_concat(tables, tables_in(nsp));
+		foreach (lo, paxos_object_ids())
+		{
+			ObjectAddress *object = palloc(sizeof(ObjectAddress));
+			int64 altered;
+
+			if (paxos_object_of_id(*(int64 *) lfirst(lo), object, &altered) &&
+				paxos_object_schema(object) == nsp)
+				objects = lappend(objects, object);
+		}
+	}
+	if (objects != NIL)
+		return paxos_object_drop(u, stmt, objects, tables);
+	if (tables == NIL)
+		return true;
+	instead->removeType = OBJECT_TABLE;
+	instead->behavior = DROP_CASCADE;
+	foreach (lc, tables)
+	{
+		RangeVar *rv = paxos_range_var(((ObjectAddress *) lfirst(lc))->objectId);
+
+		instead->objects = lappend(instead->objects,
+								   list_make2(makeString(rv->schemaname), makeString(rv->relname)));
+	}
+	objects = paxos_cascade_describe(tables);
+	part.qc = NULL;
+	paxos_ddl_drop_tables(&part, instead);
+	paxos_ddl_notice_cascade(objects);
+	return true;
+}
+
+/* ------------------------------------------------------------------
+ * On this node alone
+ * ------------------------------------------------------------------
+ */
+
+/* InvalidOid if it belongs to a table.  The caches do not see a constraint that the current command has created. */
+static Oid
+domain_of_constraint(Oid constraint)
+{
+	HeapTuple row =
+		paxos_catalog_row(paxos_key_of_object(ConstraintRelationId, constraint), SnapshotSelf);
+
+	return row != NULL ? ((Form_pg_constraint) GETSTRUCT(row))->contypid : InvalidOid;
+}
+
+void
+paxos_object_guard(Oid class_id, Oid object_id, bool dropped)
+{
+	ObjectAddress object = {class_id, object_id, 0};
+	ObjectAddress whole;
+
+	if (class_id == ConstraintRelationId)
+	{
+		ObjectAddressSet(object, TypeRelationId, domain_of_constraint(object_id));
+		dropped = false;
+	}
+	if (paxos_object_type(object.classId) < 0 || !OidIsValid(object.objectId))
+		return;
+
+	/* Commands name a multirange type, although it is no object of its own. */
+	whole = object;
+	if (class_id == TypeRelationId && !dropped && type_is_multirange(object_id))
+		whole.objectId = get_multirange_range(object_id);
+	if (!dropped)
+		paxos_adoption_exclude(&whole);
+	if (paxos_object_id(whole.classId, whole.objectId) == 0)
+		return;
+	if (dropped)
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("cannot drop %s this way: it exists on every node",
+					getObjectDescription(&object, false)),
+			 class_id == DefaultAclRelationId
+				 ? errhint(
+					   "Revoke them, or replicate their schema first: run CREATE SCHEMA IF NOT EXISTS with paxos.ddl = 'all'.")
+				 : errhint("Drop it in a separate statement.")));
+	paxos_object_refuse(&object, "a change on this node alone", NULL);
+}

@@ -1,0 +1,57 @@
+/*
+ * object.h
+ *	  Objects that exist on every node (ddl/catalog/object.c), made, changed, granted and dropped where
+ *	  the statement is issued: tried, written down, sent.
+ */
+#ifndef PAXOS_DDL_ORIGIN_OBJECT_H
+#define PAXOS_DDL_ORIGIN_OBJECT_H
+
+#include "catalog/objectaddress.h"
+#include "nodes/parsenodes.h"
+
+#include "base/utility.h"
+#include "command/command.h"
+
+/*
+ * In an attempt (ddl/origin/retry.h), which returns the answer.  False: something that the statement
+ * speaks of or needs was changed meanwhile, and nothing was done.
+ */
+
+/*
+ * Under paxos.ddl = all: a statement that makes an object of this type and (qualified) name.
+ * 'relation' is the one for which a rule, trigger, policy or statistics object has been checked, or InvalidOid.
+ */
+extern bool paxos_object_create(PaxosUtility *u, ObjectType type, Node *name, Oid relation,
+								bool replace);
+
+/* A local schema, or local default privileges, become replicated as they are. */
+extern bool paxos_object_adopt(PaxosUtility *u, const ObjectAddress *object);
+
+/* ALTER, COMMENT, CREATE OR REPLACE of one that there is. */
+extern bool paxos_object_change(PaxosUtility *u, const ObjectAddress *object);
+
+/* Options that would change nothing are left out. */
+extern bool paxos_object_alter_sequence(PaxosUtility *u, const ObjectAddress *object);
+
+/* GRANT and REVOKE; all of the objects exist on every node. */
+extern bool paxos_object_grant(PaxosUtility *u, GrantStmt *stmt, List *objects);
+
+/* named: of ObjectAddress *; tables: consensus tables that go, too. */
+extern bool paxos_object_drop(PaxosUtility *u, DropStmt *stmt, List *named, List *tables);
+
+/* For CASCADE: drops what uses 'parts', as steps of a transaction.  The caller drops them, and has checked that it may. */
+extern bool paxos_object_drop_users(PaxosUtility *u, List *parts);
+
+/*
+ * DROP SCHEMA ... CASCADE of a schema that is this node's own: what exists on every node in it
+ * goes from all of them first, and PostgreSQL drops the rest, here.
+ */
+extern bool paxos_object_empty_schemas(PaxosUtility *u, DropStmt *stmt);
+
+/* 0A000 if this is an object that is changed through the log, or part of one. */
+extern void paxos_object_guard(Oid class_id, Oid object_id, bool dropped);
+
+/* Tries the command on all members, and sends it.  False: something that it needs was changed meanwhile. */
+pg_nodiscard extern bool paxos_object_send(PaxosUtility *u, PaxosDdlOp *op);
+
+#endif /* PAXOS_DDL_ORIGIN_OBJECT_H */

@@ -1,0 +1,313 @@
+/*
+ * propagate.c
+ *	  With paxos.transparent_reads, the other members know of DDL before it is acknowledged.
+ *
+ * PostgreSQL resolves the names in a statement before any hook can see the statement.  A session that
+ * asked for a read index first would have to ask before BEGIN, COMMIT and SELECT 1, too.  DDL is rare,
+ * so its session pays instead.  It announces the slot to the other members through the mailbox, and
+ * waits until they have applied it, for an election timeout at most.  A member answers at once, and again when
+ * it has applied the slot.  Only the latest announcement gets that second answer, so the session also repeats its own.
+ *
+ * Invariant: when DDL has been acknowledged, paxos_ddl_may_be_missing() is true on every node that has
+ * not applied it.  Either the node has had the announcement, or it has been out of reach for so long
+ * that its state is stale.  Sessions there wait before they parse anything (reads/transparent_read.c).
+ * The exception is a node that cannot be reached from the origin, but still hears the leader or has only
+ * just lost it.  It can lack acknowledged DDL for half an election timeout without knowing.
+ *
+ * The session does not wait for a member that is disconnected, has been silent for an election timeout,
+ * or answers that it is stale.  So a node that is down or stuck does not slow down a migration.
+ *
+ * State: PaxosShared.ddl_progress, and whether this session has issued DDL.  Losing it is harmless,
+ * because a node is stale after a restart.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "miscadmin.h"
+#include "port/pg_bswap.h"
+#include "storage/latch.h"
+#include "storage/proc.h"
+
+#include "acceptor/log.h"
+#include "base/compat.h"
+#include "base/idle_node.h"
+#include "base/settings.h"
+#include "base/shmem.h"
+#include "ddl/origin/propagate.h"
+#include "reads/staleness.h"
+#include "session/mailbox.h"
+
+#define PAUSE_MS 10
+
+/* A message is one of these bytes, and a slot in network byte order. */
+#define ANNOUNCEMENT 'D' /* DDL has been chosen at this slot */
+#define ANSWER 'A'       /* the sender has applied this slot */
+#define STALE_ANSWER 'S' /* the same, and its state is stale */
+#define MESSAGE_BYTES (1 + sizeof(uint64))
+
+static bool issued = false;
+
+static px_usec
+election_timeout_us(void)
+{
+	return (px_usec) paxos_election_timeout_ms * 1000;
+}
+
+static bool
+is_stale(void)
+{
+	px_acceptor acceptor = paxos_acceptor_look();
+	px_usec fresh_at = paxos_fresh_at(&acceptor);
+
+	return fresh_at == 0 || paxos_now_us() > fresh_at + election_timeout_us() / 2;
+}
+
+bool
+paxos_ddl_may_be_missing(void)
+{
+	bool announced;
+
+	LWLockAcquire(paxos_learner_lock, LW_SHARED);
+	announced = paxos_shared->ddl_progress.announced > paxos_shared->applied;
+	LWLockRelease(paxos_learner_lock);
+	return announced || is_stale();
+}
+
+/* ---- messages ---- */
+
+static const char *
+encode(char *message, char type, px_slot slot)
+{
+	uint64 bytes = pg_hton64(slot);
+
+	message[0] = type;
+	memcpy(message + 1, &bytes, sizeof(bytes));
+	return message;
+}
+
+/* The caller holds paxos_learner_lock exclusively.  A new member replaces the one furthest behind. */
+static PaxosMemberProgress *
+progress_of(px_node node)
+{
+	PaxosMemberProgress *entries = paxos_shared->ddl_progress.members;
+	PaxosMemberProgress *spare = &entries[0];
+
+	for (int i = 0; i < PX_MAX_MEMBERS; i++)
+	{
+		if (entries[i].node == node)
+			return &entries[i];
+		if (spare->node != 0 && (entries[i].node == 0 || entries[i].applied < spare->applied))
+			spare = &entries[i];
+	}
+	*spare = (PaxosMemberProgress){.node = node};
+	return spare;
+}
+
+static void
+answer_announcement(px_node from, px_slot slot)
+{
+	PaxosDdlProgress *progress = &paxos_shared->ddl_progress;
+	char message[MESSAGE_BYTES];
+	px_slot applied;
+
+	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
+	progress->announced = Max(progress->announced, slot);
+	applied = paxos_shared->applied;
+	if (slot == progress->announced && slot > applied)
+		progress->announcer = from;
+	LWLockRelease(paxos_learner_lock);
+
+	/* An unused node would apply the log only now and then. */
+	paxos_use_note();
+	paxos_wake_learner();
+	(void) paxos_mailbox_reply(from, PAXOS_MAIL_DDL,
+							   encode(message, is_stale() ? STALE_ANSWER : ANSWER, applied),
+							   MESSAGE_BYTES);
+}
+
+void
+paxos_ddl_confirm(px_slot applied)
+{
+	PaxosDdlProgress *progress = &paxos_shared->ddl_progress;
+	char message[MESSAGE_BYTES];
+	px_node announcer = 0;
+
+	/* Without the lock, an announcement that is just arriving can be missed.  It is repeated. */
+	if (progress->announcer == 0)
+		return;
+	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
+	if (applied >= progress->announced)
+	{
+		announcer = progress->announcer;
+		progress->announcer = 0;
+	}
+	LWLockRelease(paxos_learner_lock);
+	if (announcer != 0)
+		(void) paxos_mailbox_send(announcer, PAXOS_MAIL_DDL, encode(message, ANSWER, applied),
+								  MESSAGE_BYTES);
+}
+
+/* The two answers to an announcement take different connections, and can arrive in either order. */
+static void
+note_answer(px_node from, px_slot applied, bool stale)
+{
+	PaxosDdlProgress *progress = &paxos_shared->ddl_progress;
+	PaxosMemberProgress *entry;
+	Latch *waiter;
+
+	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
+	entry = progress_of(from);
+	*entry = (PaxosMemberProgress){
+		.node = from, .applied = Max(entry->applied, applied), .stale = stale};
+	waiter = stale || applied >= progress->awaited ? progress->waiter : NULL;
+	LWLockRelease(paxos_learner_lock);
+	if (waiter != NULL)
+		SetLatch(waiter);
+}
+
+static void
+receive(px_node from, const char *data, uint32 len)
+{
+	uint64 bytes;
+
+	if (len != MESSAGE_BYTES)
+		return;
+	memcpy(&bytes, data + 1, sizeof(bytes));
+	if (data[0] == ANNOUNCEMENT)
+		answer_announcement(from, pg_ntoh64(bytes));
+	else if (data[0] == ANSWER || data[0] == STALE_ANSWER)
+		note_answer(from, pg_ntoh64(bytes), data[0] == STALE_ANSWER);
+}
+
+/* No answer will come, so the member's silence means nothing. */
+static void
+forget_question(px_node node)
+{
+	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
+	progress_of(node)->asked_at = 0;
+	LWLockRelease(paxos_learner_lock);
+}
+
+/* ---- the session that waits ---- */
+
+/* The other members; if 'connected_only', those that the proposer is connected to. */
+static List *
+other_members(bool connected_only)
+{
+	List *members = NIL;
+
+	LWLockAcquire(paxos_proposer_lock, LW_SHARED);
+	for (int i = 0; i < paxos_shared->n_peers; i++)
+	{
+		const PaxosPeerStatus *peer = &paxos_shared->peers[i];
+
+		if (peer->node != paxos_shared->node_id && (peer->connected || !connected_only))
+			members = lappend_int(members, (int) peer->node);
+	}
+	LWLockRelease(paxos_proposer_lock);
+	return members;
+}
+
+/*
+ * Announce the slot unless the member has applied it or a question is under way.  Returns whether the
+ * member is worth waiting for.  'first': its last answer was to another announcement.
+ */
+static bool
+poll_member(px_node node, px_slot slot, bool first)
+{
+	px_usec now = paxos_now_us();
+	char message[MESSAGE_BYTES];
+	PaxosMemberProgress *entry;
+	PaxosMemberProgress before;
+
+	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
+	entry = progress_of(node);
+	before = *entry;
+	if (first)
+		entry->stale = false;
+	if (before.applied < slot && before.asked_at == 0)
+		entry->asked_at = now;
+	LWLockRelease(paxos_learner_lock);
+
+	if (before.applied >= slot)
+		return false;
+	if (first || before.asked_at == 0)
+		(void) paxos_mailbox_send(node, PAXOS_MAIL_DDL, encode(message, ANNOUNCEMENT, slot),
+								  MESSAGE_BYTES);
+	if (before.asked_at != 0)
+		return now < before.asked_at + election_timeout_us();
+	return first || !before.stale;
+}
+
+static List *
+unconfirmed_members(px_slot slot)
+{
+	List *members = other_members(false);
+	ListCell *lc;
+
+	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
+	foreach (lc, members)
+	{
+		if (progress_of((px_node) lfirst_int(lc))->applied >= slot)
+			members = foreach_delete_current (members, lc);
+	}
+	LWLockRelease(paxos_learner_lock);
+	return members;
+}
+
+List *
+paxos_ddl_await_members(px_slot slot, px_usec timeout_us)
+{
+	static uint32 wait_event = 0;
+	px_usec deadline = paxos_now_us() + timeout_us;
+	List *pending = other_members(true);
+
+	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
+	paxos_shared->ddl_progress.awaited = slot;
+	paxos_shared->ddl_progress.waiter = &MyProc->procLatch;
+	LWLockRelease(paxos_learner_lock);
+	for (bool first = true;; first = false)
+	{
+		ListCell *lc;
+
+		foreach (lc, pending)
+		{
+			if (!poll_member((px_node) lfirst_int(lc), slot, first))
+				pending = foreach_delete_current (pending, lc);
+		}
+		if (pending == NIL || paxos_now_us() >= deadline || ProcDiePending || QueryCancelPending)
+			break;
+		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, PAUSE_MS,
+						 paxos_wait_event(&wait_event, "PaxosDefinition"));
+		ResetLatch(MyLatch);
+	}
+	list_free(pending);
+	return unconfirmed_members(slot);
+}
+
+void
+paxos_ddl_note_issued(void)
+{
+	issued = issued || paxos_transparent_reads;
+}
+
+/*
+ * The slot of the DDL is at or below the chosen watermark.  It need not be below the applied one yet,
+ * if the session has committed it itself.  A transaction that was rolled back waits needlessly.
+ */
+void
+paxos_ddl_propagate(void)
+{
+	if (!issued)
+		return;
+	issued = IsTransactionOrTransactionBlock();
+	if (!issued)
+		list_free(paxos_ddl_await_members(paxos_acceptor_look().chosen, election_timeout_us()));
+}
+
+void
+paxos_ddl_propagate_install(void)
+{
+	paxos_mailbox_on(PAXOS_MAIL_DDL, receive);
+	paxos_mailbox_on_loss(PAXOS_MAIL_DDL, forget_question);
+}

@@ -1,0 +1,33 @@
+/*
+ * propagate.h
+ *	  Telling the other members about DDL before it is acknowledged (ddl/origin/propagate.c).
+ */
+#ifndef PAXOS_DDL_ORIGIN_PROPAGATE_H
+#define PAXOS_DDL_ORIGIN_PROPAGATE_H
+
+#include "nodes/pg_list.h"
+
+#include "core/px_base.h"
+
+/* May DDL have been acknowledged that this node has not applied?  Reads shared memory only. */
+extern bool paxos_ddl_may_be_missing(void);
+
+/*
+ * Wait until the other members have applied 'slot', for 'timeout_us' at most.  Returns the IDs of
+ * those that have not confirmed it.  Needs no transaction.  An interrupt ends the wait, and stays
+ * pending.
+ */
+extern List *paxos_ddl_await_members(px_slot slot, px_usec timeout_us);
+
+/* The learner has applied this slot.  Tells the node whose session is waiting for that. */
+extern void paxos_ddl_confirm(px_slot applied);
+
+/* This session is executing replicated DDL. */
+extern void paxos_ddl_note_issued(void);
+
+/* Before the client is told that it may go on: wait for the members if DDL has been committed. */
+extern void paxos_ddl_propagate(void);
+
+extern void paxos_ddl_propagate_install(void);
+
+#endif /* PAXOS_DDL_ORIGIN_PROPAGATE_H */

@@ -1,0 +1,251 @@
+/*
+ * statement.c
+ *	  What the statements about definitions have in common where they are issued: who may do it, under
+ *	  which names, what is said when there is nothing to do.
+ *
+ * State: none; a statement at hand is a PaxosAlter.
+ */
+#include "postgres.h"
+
+#include "access/relation.h"
+#include "catalog/namespace.h"
+#include "catalog/objectaddress.h"
+#include "catalog/pg_class.h"
+#include "catalog/pg_namespace.h"
+#include "miscadmin.h"
+#include "storage/lmgr.h"
+#include "utils/acl.h"
+#include "utils/builtins.h"
+#include "utils/fmgrprotos.h"
+#include "utils/inval.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
+
+#include "base/compat.h"
+#include "base/utility.h"
+#include "command/command.h"
+#include "ddl/catalog/object.h"
+#include "ddl/catalog/object_use.h"
+#include "ddl/catalog/schema_names.h"
+#include "ddl/origin/members.h"
+#include "ddl/origin/partition_tree.h"
+#include "ddl/origin/retry.h"
+#include "ddl/origin/statement.h"
+#include "indexes/library.h"
+#include "indexes/pending.h"
+#include "privileges/owner_privileges.h"
+#include "tables/table.h"
+
+/* ------------------------------------------------------------------
+ * A statement about one table
+ * ------------------------------------------------------------------
+ */
+
+/* One of all nodes: what its owner may make there can be changed through the log, too. */
+void
+paxos_alter_need_schema(PaxosAlter *s, Oid nsp)
+{
+	int64 id = paxos_object_id(NamespaceRelationId, nsp);
+
+	if (id != 0)
+		paxos_object_need(&s->op, id);
+}
+
+bool
+paxos_alter_begin(PaxosAlter *s, PaxosUtility *u, Oid table, Oid relid, const char *what)
+{
+	Relation rel;
+
+	memset(s, 0, sizeof(*s));
+	s->u = u;
+	s->table = table;
+	paxos_ddl_begin_statement(u, what);
+	rel = try_relation_open(table, AccessShareLock);
+	if (rel == NULL)
+		return false;
+	if (relid != table && paxos_consensus_owner(relid) != table)
+	{
+		relation_close(rel, AccessShareLock);
+		return false;
+	}
+	s->nsp = RelationGetNamespace(rel);
+	s->schema = paxos_schema_names_note(&s->op, s->nsp);
+	s->name = pstrdup(RelationGetRelationName(rel));
+	s->owner = rel->rd_rel->relowner;
+	relation_close(rel, NoLock);
+	s->table_id = paxos_known_table_id(table);
+	s->altered = paxos_table_altered(s->table_id);
+	paxos_refuse_pending_index(relid);
+	paxos_ddl_refuse_own(table, what);
+	initStringInfo(&s->sql);
+	s->op.kind = PAXOS_DDL_ALTER;
+	s->op.schema = s->schema;
+	s->op.owner = GetUserNameFromId(s->owner, false);
+	s->op.n_tables = 1;
+	s->op.table_ids = palloc(sizeof(int64)); /* there may be more */
+	s->op.table_ids[0] = s->table_id;
+	s->op.altered = palloc(sizeof(int64));
+	s->op.altered[0] = s->altered;
+	paxos_alter_need_schema(s, s->nsp);
+	return true;
+}
+
+char *
+paxos_alter_qualified(const PaxosAlter *s)
+{
+	return quote_qualified_identifier(s->schema, s->name);
+}
+
+/* ALTER MATERIALIZED VIEW is sent as ALTER TABLE. */
+static CommandTag
+completion_tag(const PaxosAlter *s, CommandTag tag)
+{
+	return tag == CMDTAG_ALTER_TABLE ? CreateCommandTag(s->u->pstmt->utilityStmt) : tag;
+}
+
+bool
+paxos_alter_send(PaxosAlter *s, CommandTag tag)
+{
+	int64 bytes = 0;
+
+	paxos_utility_try_events(s->u);
+	if (s->reads_rows)
+		bytes = DatumGetInt64(DirectFunctionCall1(pg_table_size, ObjectIdGetDatum(s->table)));
+	UnlockRelationOid(s->table, AccessShareLock);
+	if ((s->op.flags & PAXOS_DDL_AS_OWNER) != 0)
+		paxos_ddl_require_usage(&s->op, s->nsp);
+	if (s->u->qc)
+		SetQueryCompletion(s->u->qc, completion_tag(s, tag), 0);
+	s->op.sql = s->sql.data;
+	if (bytes >= PAXOS_LARGE_BYTES)
+		paxos_ddl_notice_large(s->name, bytes);
+	return paxos_ddl_submit(&s->op);
+}
+
+void
+paxos_alter_ask_members(PaxosAlter *s, Oid nsp, List *names)
+{
+	(void) paxos_ddl_role_may(&s->op, nsp, ACL_USAGE);
+	(void) paxos_ddl_role_may(&s->op, nsp, ACL_CREATE);
+	paxos_ddl_ask_members(nsp == s->nsp ? s->schema : paxos_schema_name(nsp), s->op.owner,
+						  nsp == s->nsp ? s->table_id : 0, names);
+}
+
+bool
+paxos_alter_nothing(PaxosAlter *s, CommandTag tag)
+{
+	UnlockRelationOid(s->table, AccessShareLock);
+	if (s->u->qc)
+		SetQueryCompletion(s->u->qc, completion_tag(s, tag), 0);
+	return true;
+}
+
+AttrNumber
+paxos_alter_column(Relation rel, const char *name)
+{
+	AttrNumber attnum = get_attnum(RelationGetRelid(rel), name);
+
+	if (attnum <= 0)
+		elog(ERROR, "column \"%s\" was not altered", name);
+	return attnum;
+}
+
+/* ------------------------------------------------------------------
+ * Where a statement is issued
+ * ------------------------------------------------------------------
+ */
+
+void
+paxos_ddl_notice_large(const char *table, int64 bytes)
+{
+	ereport(NOTICE, (errmsg("table \"%s\" has " INT64_FORMAT
+							" MB: writes wait on all nodes until its rows are read",
+							table, bytes / (1024 * 1024))));
+}
+
+void
+paxos_ddl_notice_exists(const char *name)
+{
+	ereport(NOTICE, (errcode(ERRCODE_DUPLICATE_TABLE),
+					 errmsg("relation \"%s\" already exists, skipping", name)));
+}
+
+void
+paxos_ddl_check_may_create(Oid nsp)
+{
+	if (PaxosSchemaAclCheck(nsp, GetUserId(), ACL_CREATE) != ACLCHECK_OK)
+		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_SCHEMA, get_namespace_name(nsp));
+}
+
+void
+paxos_ddl_check_owner(Oid table)
+{
+	if (!PaxosOwnsRelation(table, GetUserId()))
+		aclcheck_error(ACLCHECK_NOT_OWNER, get_relkind_objtype(get_rel_relkind(table)),
+					   get_rel_name(table));
+}
+
+void
+paxos_ddl_refuse_own(Oid table, const char *what)
+{
+	int64 id = paxos_known_table_id(table);
+
+	if (PaxosTableIsOwn(id))
+		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("%s is not supported on %s", what, paxos_qualified_name(table)),
+						errhint("The %s belongs to the extension.",
+								id == PAXOS_KV_TABLE_ID ? "key-value table" : "table")));
+}
+
+void
+paxos_ddl_need_unaltered(PaxosDdlOp *op)
+{
+	if (op->altered == NULL)
+	{
+		op->altered = palloc_array(int64, op->n_tables);
+		for (int i = 0; i < op->n_tables; i++)
+			op->altered[i] = paxos_table_altered(op->table_ids[i]);
+	}
+	AcceptInvalidationMessages();
+}
+
+/* Who may drop a table: its owner, the schema's, a superuser. */
+void
+paxos_ddl_check_may_drop(Oid relid, ObjectType type)
+{
+	Oid nsp = get_rel_namespace(relid);
+
+	if (!PaxosOwnsRelation(relid, GetUserId()) && !PaxosOwnsSchema(nsp, GetUserId()))
+		aclcheck_error(ACLCHECK_NOT_OWNER, type, get_rel_name(relid));
+}
+
+/* As PostgreSQL says it of what DROP does not find. */
+void
+paxos_ddl_report_missing(const DropStmt *stmt, const RangeVar *rv)
+{
+	bool table = stmt->removeType != OBJECT_INDEX;
+	const char *what = stmt->removeType == OBJECT_MATVIEW ? "materialized view"
+					   : table                            ? "table"
+														  : "index";
+	const char *name = rv->relname;
+	int sqlstate = table ? ERRCODE_UNDEFINED_TABLE : ERRCODE_UNDEFINED_OBJECT;
+
+	if (rv->schemaname != NULL && !OidIsValid(get_namespace_oid(rv->schemaname, true)))
+	{
+		what = "schema";
+		name = rv->schemaname;
+		sqlstate = ERRCODE_UNDEFINED_SCHEMA;
+	}
+	if (stmt->missing_ok)
+		ereport(NOTICE, (errmsg("%s \"%s\" does not exist, skipping", what, name)));
+	else
+		ereport(ERROR, (errcode(sqlstate), errmsg("%s \"%s\" does not exist", what, name)));
+}
+
+void
+paxos_ddl_check_name_free(const char *name, Oid nsp)
+{
+	if (OidIsValid(get_relname_relid(name, nsp)))
+		ereport(ERROR,
+				(errcode(ERRCODE_DUPLICATE_TABLE), errmsg("relation \"%s\" already exists", name)));
+}

@@ -1,0 +1,405 @@
+/*
+ * table.c
+ *	  Statements through the log, where they are issued: what all have in common,
+ *	  CREATE TABLE ... USING paxos, DROP TABLE, CREATE INDEX, DROP INDEX.
+ *
+ * A statement is first tried in a subtransaction that is rolled back, so that every
+ * ordinary error and every missing privilege comes up before anything is sent.  What
+ * was tried is then written down anew from the catalogs (ddl/deparse/table.c).  DROP
+ * is not tried, because trying it would lock the table against the learner
+ * and its readers for nothing: ownership is checked, and nothing can depend on
+ * a consensus table (hooks/guard.c).  CREATE INDEX is tried on an empty copy
+ * of the table, because trying it on the table would build it twice, and keep
+ * the learner out meanwhile.  Before what creates something is sent, the other
+ * members are asked whether they have what it needs (ddl/origin/members.c).  Who is
+ * overtaken begins anew (ddl/origin/retry.c).  What is done at the slot: ddl/apply/definition.c.
+ *
+ * State: none beyond a flag; a crash between the slot and the end of the
+ * session's wait leaves the statement done or not done on all nodes alike, and
+ * the session is told that it does not know.
+ */
+#include "postgres.h"
+
+#include "access/relation.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/dependency.h"
+#include "catalog/namespace.h"
+#include "catalog/pg_class.h"
+#include "catalog/pg_constraint.h"
+#include "catalog/pg_statistic_ext.h"
+#include "commands/comment.h"
+#include "miscadmin.h"
+#include "storage/lmgr.h"
+#include "utils/builtins.h"
+#include "utils/guc.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
+#include "utils/ruleutils.h"
+
+#include "base/utility.h"
+#include "base/version.h"
+#include "command/command.h"
+#include "ddl/apply/foreign_key.h"
+#include "ddl/apply/statement.h"
+#include "ddl/bindings/loadable.h"
+#include "ddl/bindings/reparse.h"
+#include "ddl/catalog/cascade.h"
+#include "ddl/catalog/object.h"
+#include "ddl/catalog/object_name.h"
+#include "ddl/catalog/object_use.h"
+#include "ddl/catalog/stored_tree.h"
+#include "ddl/deparse/query.h"
+#include "ddl/deparse/table.h"
+#include "ddl/deparse/table_query.h"
+#include "ddl/deparse/table_rules.h"
+#include "ddl/origin/clauses.h"
+#include "ddl/origin/foreign_key.h"
+#include "ddl/origin/inheritance.h"
+#include "ddl/origin/members.h"
+#include "ddl/origin/partition.h"
+#include "ddl/origin/partition_tree.h"
+#include "ddl/origin/retry.h"
+#include "ddl/origin/split_table.h"
+#include "ddl/origin/statement.h"
+#include "ddl/origin/table.h"
+#include "ddl/origin/transaction.h"
+#include "ddl/trial/rehearse.h"
+#include "ddl/trial/scratch_storage.h"
+#include "ddl/trial/trial.h"
+#include "indexes/library.h"
+#include "replicated/database.h"
+#include "tables/table.h"
+
+static bool
+copies_definition(const CreateStmt *stmt)
+{
+	ListCell *lc;
+
+	foreach (lc, stmt->tableElts)
+	{
+		if (IsA(lfirst(lc), TableLikeClause))
+			return true;
+	}
+	return stmt->inhRelations != NIL;
+}
+
+/* Most new tables have no such parts, and the query for them takes longer than creating the table. */
+static bool
+may_have_rest(const CreateStmt *stmt, Oid relid)
+{
+	bool may = copies_definition(stmt) || stmt->ofTypename != NULL;
+	Relation rel = table_open(relid, NoLock);
+	ListCell *lc;
+
+	foreach (lc, paxos_ddl_constraints(relid))
+	{
+		const PaxosConstraint *c = lfirst(lc);
+
+		may |= !c->validated || c->type == CONSTRAINT_EXCLUSION;
+	}
+	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
+	{
+		Form_pg_attribute att = TupleDescAttr(RelationGetDescr(rel), i);
+
+		may |= att->attstorage != get_typstorage(att->atttypid);
+	}
+	table_close(rel, NoLock);
+	return may;
+}
+
+typedef struct Statistics
+{
+	char *sql;
+	Node *stmt;
+	char *comment; /* a statement, or NULL */
+} Statistics;
+
+/*
+ * As in PostgreSQL, the statement has the stored expressions.  To parse their text could call the functions of domains, and so
+ * run the code of the source table's owner.
+ */
+static Statistics *
+describe_statistics(const ObjectAddress *object)
+{
+	Statistics *statistics = palloc0(sizeof(Statistics));
+	char *comment = GetComment(object->objectId, object->classId, 0);
+	List *trees = paxos_stored_trees(object);
+	int n = 0;
+	ListCell *lc;
+
+	paxos_reparse_check_fields((Node *) trees);
+	statistics->sql = pg_get_statisticsobjdef_string(object->objectId);
+	statistics->stmt = paxos_ddl_parse_one(statistics->sql, T_CreateStatsStmt);
+	((CreateStatsStmt *) statistics->stmt)->transformed = true;
+	foreach (lc, ((CreateStatsStmt *) statistics->stmt)->exprs)
+	{
+		if (lfirst_node(StatsElem, lc)->expr != NULL)
+			lfirst_node(StatsElem, lc)->expr = list_nth(linitial(trees), n++);
+	}
+	if (comment != NULL)
+		statistics->comment = psprintf("COMMENT ON STATISTICS %s IS %s", paxos_object_name(object),
+									   quote_literal_cstr(comment));
+	return statistics;
+}
+
+/* LIKE can have copied statistics objects.  They are dropped again; returns their descriptions. */
+static List *
+postpone_statistics(Oid relid)
+{
+	Relation rel = table_open(relid, NoLock);
+	List *statistics = RelationGetStatExtList(rel);
+	List *postponed = NIL;
+	ListCell *lc;
+
+	table_close(rel, NoLock);
+	foreach (lc, paxos_database_replicated() ? statistics : NIL)
+	{
+		ObjectAddress object = {StatisticExtRelationId, lfirst_oid(lc), 0};
+
+		postponed = lappend(postponed, describe_statistics(&object));
+		performDeletion(&object, DROP_RESTRICT, PERFORM_DELETION_INTERNAL);
+		CommandCounterIncrement();
+	}
+	return postponed;
+}
+
+static void
+create_statistics(List *postponed)
+{
+	int nest_level = paxos_deparse_begin(); /* they are read as they were written */
+	ListCell *lc;
+
+	foreach (lc, postponed)
+	{
+		const Statistics *statistics = lfirst(lc);
+
+		paxos_ddl_run_parsed(statistics->sql, statistics->stmt);
+		if (statistics->comment != NULL)
+			paxos_ddl_run_text(statistics->comment);
+	}
+	AtEOXact_GUC(true, nest_level);
+}
+
+/* What a column's clauses and LIKE have brought, and CREATE TABLE cannot say. */
+static void
+append_rest(PaxosDdlOp *op, const CreateStmt *stmt, Oid relid)
+{
+	List *rest = may_have_rest(stmt, relid) ? paxos_deparse_rest(relid) : NIL;
+	StringInfoData sql;
+	ListCell *lc;
+
+	paxos_ddl_check_parts(relid);
+	if (rest == NIL)
+		return;
+	initStringInfo(&sql);
+	appendStringInfoString(&sql, op->sql);
+	foreach (lc, rest)
+		appendStringInfo(&sql, ";\n%s", (char *) lfirst(lc));
+	op->sql = sql.data;
+}
+
+/* Completes the command from the table that the trial has created.  Returns its name and those of its indexes. */
+static List *
+deparse_new_table(PaxosDdlOp *op, const CreateStmt *stmt, Oid relid, List *parents,
+				  PaxosChild *child, List **statistics)
+{
+	int nest_level;
+
+	paxos_ddl_check_column_names(relid);
+	nest_level = paxos_deparse_begin();
+	*statistics = postpone_statistics(relid);
+	if (stmt->inhRelations != NIL)
+		paxos_child_tried(child, relid);
+	op->sql = paxos_deparse_table(relid, NULL, stmt->if_not_exists, false, false);
+	paxos_rehearse_table(relid, op->sql);
+	paxos_deparse_fkeys(op, relid, parents);
+	AtEOXact_GUC(true, nest_level);
+	paxos_ddl_check_dependencies(op, relid, InvalidOid);
+	append_rest(op, stmt, relid);
+
+	/* Its expressions can be older than an overload that their text would mean. */
+	if (copies_definition(stmt))
+		paxos_loadable_check_altered(&(ObjectAddress){RelationRelationId, relid, 0});
+	return paxos_ddl_names_taken(relid);
+}
+
+static bool
+create_table(PaxosUtility *u, void *arg)
+{
+	CreateStmt *stmt = arg;
+	PaxosDdlOp op = {0};
+	PaxosUtility trial_u = *u;
+	PaxosChild child = {0};
+	CreateStmt *copy;
+	List *volatile names = NIL;
+	List *statistics = NIL;
+	Oid nsp;
+
+	paxos_ddl_check_create_clauses(stmt, false);
+	paxos_ddl_begin_statement(u, "CREATE TABLE ... USING paxos");
+
+	nsp = RangeVarGetCreationNamespace(stmt->relation);
+	if (isAnyTempNamespace(nsp))
+		paxos_ddl_not_supported("TEMPORARY", "Add USING heap to create a local temporary table.");
+	if (stmt->if_not_exists && OidIsValid(get_relname_relid(stmt->relation->relname, nsp)))
+	{
+		paxos_ddl_check_may_create(nsp);
+		paxos_ddl_notice_exists(stmt->relation->relname);
+		return true;
+	}
+	if (paxos_split_create_table(u, stmt, nsp))
+		return true;
+
+	op.kind = PAXOS_DDL_CREATE_TABLE;
+	op.schema = paxos_schema_name(nsp);
+	op.owner = GetUserNameFromId(GetUserId(), false);
+
+	/* The trial rejects a child that is partitioned. */
+	if (stmt->inhRelations != NIL && stmt->partspec == NULL &&
+		!paxos_child_begin(&child, stmt, &op))
+		return false;
+
+	copy = (CreateStmt *) paxos_utility_copy(&trial_u);
+	copy->accessMethod = copy->partspec == NULL ? pstrdup("paxos") : NULL;
+	copy->relation->schemaname = op.schema;
+	paxos_partition_leave_out_defaults(copy);
+
+	PAXOS_TRIAL();
+	{
+		Oid relid;
+		List *parents;
+
+		paxos_scratch_storage_begin((Node *) stmt);
+		parents = paxos_fkey_divert(copy, op.schema);
+		paxos_utility_next(&trial_u);
+		CommandCounterIncrement();
+		relid = get_relname_relid(stmt->relation->relname, nsp);
+		if (!OidIsValid(relid))
+			elog(ERROR, "table \"%s\" was not created", stmt->relation->relname);
+		if (paxos_relation_is_new(relid)) /* IF NOT EXISTS can have found another */
+			names = deparse_new_table(&op, stmt, relid, parents, &child, &statistics);
+	}
+	PAXOS_END_TRIAL();
+	if (names == NIL)
+		return false;
+
+	/* The completion is of what the log does, not of the trial. */
+	if (u->qc)
+		SetQueryCompletion(u->qc, CMDTAG_CREATE_TABLE, 0);
+	paxos_ddl_ask_members(op.schema, op.owner, 0, names);
+	if (statistics != NIL)
+		paxos_ddl_in_transaction = true;
+	if (!paxos_ddl_submit(&op))
+		return false;
+	if (statistics != NIL)
+		create_statistics(statistics);
+	if (stmt->inhRelations != NIL)
+		paxos_child_finish(&child, get_relname_relid(stmt->relation->relname, nsp));
+	return true;
+}
+
+void
+paxos_ddl_create_table(PaxosUtility *u, CreateStmt *stmt)
+{
+	paxos_ddl_until_done(u, create_table, paxos_ddl_make_logged(u, (Node *) stmt));
+}
+
+static bool
+drop_tables(PaxosUtility *u, void *arg)
+{
+	DropStmt *stmt = arg;
+	PaxosDdlOp op = {0};
+	StringInfoData sql;
+	Oid *relids = palloc_array(Oid, list_length(stmt->objects));
+	int n_relids;
+	bool tree = false; /* the statement concerns other tables, too */
+	List *named = NIL;
+	List *named_relids = NIL;
+	List *cascade = NIL;
+	ListCell *lc;
+
+	paxos_ddl_begin_statement(u, "DROP TABLE of a consensus table");
+
+	initStringInfo(&sql);
+	appendStringInfo(&sql, "DROP TABLE %s", stmt->missing_ok ? "IF EXISTS " : "");
+	op.kind = PAXOS_DDL_DROP_TABLE;
+	op.owner = GetUserNameFromId(GetUserId(), false);
+	op.schema = NULL;
+	op.table_ids = palloc_array(int64, list_length(stmt->objects));
+
+	foreach (lc, stmt->objects)
+	{
+		RangeVar *rv = makeRangeVarFromNameList(lfirst(lc));
+		Oid relid = RangeVarGetRelid(rv, AccessShareLock, true);
+		ObjectAddress *table = palloc(sizeof(ObjectAddress));
+		char *schema;
+
+		/* Locked while it is looked at, as above. */
+		if (!OidIsValid(relid))
+		{
+			paxos_ddl_report_missing(stmt, rv);
+			continue;
+		}
+		paxos_ddl_check_may_drop(relid, stmt->removeType);
+		paxos_ddl_refuse_own(relid, "DROP TABLE");
+		schema = paxos_schema_of(relid);
+		if (op.schema == NULL)
+			op.schema = schema;
+		appendStringInfo(&sql, "%s%s", op.n_tables > 0 ? ", " : "",
+						 quote_qualified_identifier(schema, paxos_relation_name(relid)));
+		tree |= paxos_in_tree(relid);
+		ObjectAddressSet(*table, RelationRelationId, relid);
+		named = lappend(named, table);
+		named_relids = lappend_oid(named_relids, relid);
+		relids[op.n_tables] = relid;
+		op.table_ids[op.n_tables++] = paxos_known_table_id(relid);
+		UnlockRelationOid(relid, AccessShareLock);
+	}
+	if (stmt->behavior == DROP_CASCADE && !tree)
+		tree = list_difference_oid(paxos_cascade_tables(named), named_relids) != NIL;
+	if (tree)
+		relids = paxos_partition_drop(&op, relids, &n_relids);
+	else
+		n_relids = op.n_tables;
+	if (stmt->behavior == DROP_RESTRICT)
+	{
+		paxos_cascade_restrict(named);
+		paxos_fkey_check_drop(relids, n_relids, false);
+		paxos_object_check_drop(relids, n_relids, false, PAXOS_VERSION_1_2);
+	}
+	else
+	{
+		appendStringInfoString(&sql, " CASCADE");
+		if (tree)
+			paxos_tree_add_cascade(&op, named);
+		cascade = paxos_cascade_from(named);
+	}
+	if (u->qc)
+		SetQueryCompletion(u->qc, CreateCommandTag((Node *) stmt), 0);
+
+	/* Somebody else's DROP may have been applied since the names were looked at
+	 * first: a statement without a name could not be parsed at its slot. */
+	if (op.n_tables == 0)
+		return true;
+
+	/* A table has not stayed locked while the next one was waited for. */
+	paxos_ddl_need_unaltered(&op);
+	foreach (lc, named_relids)
+	{
+		if (get_rel_relkind(lfirst_oid(lc)) == '\0')
+			return false;
+		paxos_ddl_check_may_drop(lfirst_oid(lc), stmt->removeType);
+	}
+	op.sql = sql.data;
+	if (!paxos_ddl_submit(&op))
+		return false;
+	paxos_ddl_notice_cascade(cascade);
+	return true;
+}
+
+void
+paxos_ddl_drop_tables(PaxosUtility *u, DropStmt *stmt)
+{
+	paxos_ddl_until_done(u, drop_tables, stmt);
+}

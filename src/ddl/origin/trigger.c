@@ -1,0 +1,607 @@
+/*
+ * trigger.c
+ *	  Users' triggers on consensus tables: CREATE TRIGGER and DROP TRIGGER through the
+ *	  log; and which tables are therefore changed by write sets alone.
+ *
+ * A trigger fires once, where the statement runs, as part of its transaction; what it
+ * changes is captured like everything else (writeset/capture.c).  The learner fires none: it
+ * applies effects.  For a keyed operation, which runs on every node at its slot, there
+ * is no such place.  So a statement on a table with triggers is never of the keyed form
+ * (keyed/plan.c), the paxos_* functions refuse it (keyed/functions.c), and an operation that
+ * was on its way when the trigger came fails at its slot with 40001 (keyed/keyed_row.c):
+ * nothing goes by a trigger.  The same holds for foreign keys and deferrable constraints, which
+ * are triggers to PostgreSQL, and about other rows than the operation's own, and for exclusion
+ * constraints.
+ *
+ * Disabled or not makes no difference to this: what enables it is a matter of a
+ * session too (session_replication_role), and must not decide what a slot does.
+ *
+ * The statement is tried on an empty copy of the table, for a lock on
+ * the table itself would stand in the learner's way; written down from the catalogs; and carried out
+ * at its slot under a lock that keeps writers away, so a transaction
+ * either has fired the trigger or had no row changed before it was there.  The trigger
+ * function goes along if it is in PL/pgSQL: a node that has none of its name makes it. One that
+ * is there stays as it is, if it has the same owner or a superuser's (ddl/bindings/binding.c); what becomes of
+ * it later is each node's own.
+ * Others (in C, say, or SECURITY DEFINER and somebody else's) must be there: the
+ * other members are asked (ddl/origin/members.c).
+ *
+ * Triggers are part of a snapshot, and so of what a new member gets.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/relation.h"
+#include "access/table.h"
+#include "access/transam.h"
+#include "access/xact.h"
+#include "catalog/dependency.h"
+#include "catalog/namespace.h"
+#include "catalog/objectaddress.h"
+#include "catalog/pg_class.h"
+#include "catalog/pg_constraint.h"
+#include "catalog/pg_depend.h"
+#include "catalog/pg_namespace.h"
+#include "catalog/pg_proc.h"
+#include "catalog/pg_trigger.h"
+#include "catalog/pg_type.h"
+#include "commands/proclang.h"
+#include "commands/trigger.h"
+#include "miscadmin.h"
+#include "parser/parser.h"
+#include "storage/lmgr.h"
+#include "utils/acl.h"
+#include "utils/builtins.h"
+#include "utils/fmgroids.h"
+#include "utils/guc.h"
+#include "utils/lsyscache.h"
+#include "utils/regproc.h"
+#include "utils/rel.h"
+#include "utils/syscache.h"
+
+#include "base/compat.h"
+#include "base/utility.h"
+#include "command/command.h"
+#include "command/ddl_option.h"
+#include "ddl/apply/statement.h"
+#include "ddl/apply/trigger.h"
+#include "ddl/bindings/loadable.h"
+#include "ddl/bindings/reparse.h"
+#include "ddl/catalog/matview.h"
+#include "ddl/catalog/object.h"
+#include "ddl/catalog/object_use.h"
+#include "ddl/deparse/function.h"
+#include "ddl/deparse/query.h"
+#include "ddl/deparse/table.h"
+#include "ddl/deparse/table_rules.h"
+#include "ddl/origin/members.h"
+#include "ddl/origin/partition_tree.h"
+#include "ddl/origin/retry.h"
+#include "ddl/origin/statement.h"
+#include "ddl/origin/trigger.h"
+#include "ddl/trial/copy.h"
+#include "ddl/trial/copy_names.h"
+#include "ddl/trial/trial.h"
+#include "extensions/catalog.h"
+#include "indexes/library.h"
+#include "tables/constraint.h"
+#include "tables/inheritance.h"
+#include "tables/own_triggers.h"
+#include "tables/restriction.h"
+#include "tables/table.h"
+
+/* The table that the statement names, open; it must be one whose definition may change. */
+static Relation
+open_named(RangeVar *rv, const char *what)
+{
+	Relation rel = relation_openrv(rv, AccessShareLock);
+
+	paxos_ddl_refuse_own(RelationGetRelid(rel), what);
+	return rel;
+}
+
+/* The command is about the partitions, too. */
+static void
+add_partitions(PaxosDdlOp *op, Relation rel)
+{
+	if (rel->rd_rel->relkind != RELKIND_PARTITIONED_TABLE)
+		return;
+	op->n_tables = 0;
+	paxos_tree_add(op, RelationGetRelid(rel), true);
+}
+
+/*
+ * The table in FROM of a constraint trigger becomes the command's last.  Each node would clone a trigger to a new
+ * partition as its owner, whose privilege on that table could be revoked meanwhile.
+ */
+static Oid
+add_referenced(PaxosDdlOp *op, Relation rel, const RangeVar *name)
+{
+	Oid from = RangeVarGetRelid(name, NoLock, false);
+
+	if (rel->rd_rel->relkind == RELKIND_PARTITIONED_TABLE)
+		paxos_ddl_not_supported("FROM in a constraint trigger on a partitioned table", NULL);
+	if (!paxos_is_consensus_table(from) || paxos_is_matview(from))
+		paxos_ddl_not_supported("FROM with a view or a local table", NULL);
+	paxos_ddl_refuse_own(from, "CREATE TRIGGER");
+	op->n_tables = 0;
+	paxos_object_need_table(op, paxos_known_table_id(RelationGetRelid(rel)));
+	paxos_object_need_table(op, paxos_known_table_id(from));
+	return from;
+}
+
+static void
+check_trigger_privilege(Oid table)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_with_partitions(table))
+	{
+		AclResult allowed = pg_class_aclcheck(lfirst_oid(lc), GetUserId(), ACL_TRIGGER);
+
+		if (allowed != ACLCHECK_OK)
+			aclcheck_error(allowed, OBJECT_TABLE, get_rel_name(lfirst_oid(lc)));
+	}
+}
+
+/* PostgreSQL leaves this to a unique index of the catalogs, and the clone of the table has no constraints. */
+static void
+check_constraint_name(Oid table, const char *name)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_with_partitions(table))
+	{
+		if (paxos_constraint_name_is_taken(lfirst_oid(lc), name))
+			ereport(ERROR, (errcode(ERRCODE_UNIQUE_VIOLATION),
+							errmsg("constraint \"%s\" for relation \"%s\" already exists", name,
+								   get_rel_name(lfirst_oid(lc)))));
+	}
+}
+
+void
+paxos_ddl_check_trigger_clones(Oid parent, Oid partition)
+{
+	Relation rel = table_open(parent, NoLock);
+
+	for (int i = 0; rel->trigdesc != NULL && i < rel->trigdesc->numtriggers; i++)
+	{
+		const Trigger *trigger = &rel->trigdesc->triggers[i];
+
+		if (trigger->tgisinternal || !TRIGGER_FOR_ROW(trigger->tgtype))
+			continue;
+		check_trigger_privilege(partition);
+		if (PaxosFunctionAclCheck(trigger->tgfoid, GetUserId()) != ACLCHECK_OK)
+			aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FUNCTION, get_func_name(trigger->tgfoid));
+
+		/* A trigger of the same name is left to PostgreSQL, which reports that first. */
+		if (OidIsValid(trigger->tgconstraint) &&
+			!OidIsValid(get_trigger_oid(partition, trigger->tgname, true)))
+			check_constraint_name(partition, trigger->tgname);
+	}
+	table_close(rel, NoLock);
+}
+
+/* Each node clones the trigger to a new partition, as its owner, who needs EXECUTE on the function there. */
+static void
+check_function_of_clones(Oid function)
+{
+	if (function >= FirstNormalObjectId && paxos_object_id(ProcedureRelationId, function) == 0 &&
+		!paxos_extension_trusted(ProcedureRelationId, function))
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("function %s cannot be used by a trigger on a partitioned consensus table",
+						format_procedure(function)),
+				 errdetail("It is local to this node."),
+				 errhint("Create it with paxos.ddl = 'all'.")));
+}
+
+void
+paxos_ddl_check_trigger_name(const char *name)
+{
+	static const char *const internal[] = {"RI_ConstraintTrigger_a_",  "RI_ConstraintTrigger_c_",
+										   "PK_ConstraintTrigger_",    "Unique_ConstraintTrigger_",
+										   "paxos_backstop_row_",      "paxos_backstop_truncate_",
+										   (PAXOS_CAPTURE_TRIGGER "_")};
+
+	for (int i = 0; i < lengthof(internal); i++)
+	{
+		size_t len = strlen(internal[i]);
+
+		if (strncmp(name, internal[i], len) == 0 && isdigit((unsigned char) name[len]))
+			ereport(ERROR,
+					(errcode(ERRCODE_RESERVED_NAME),
+					 errmsg("trigger name \"%s\" is reserved", name),
+					 errdetail("Internal triggers have such names, which differ between nodes."),
+					 errhint("Use a trigger with another name.")));
+	}
+}
+
+/*
+ * What the trigger refers to beside its tables and its function must be built in, replicated, or part of an
+ * extension.  The function must not be temporary.
+ */
+static void
+check_trigger(PaxosDdlOp *op, Oid trigger, Oid table, Oid from, Oid function)
+{
+	Relation depend = table_open(DependRelationId, AccessShareLock);
+	ScanKeyData key[2];
+	SysScanDesc scan;
+	HeapTuple tuple;
+
+	paxos_reparse_check_names(TriggerRelationId, trigger);
+	ScanKeyInit(&key[0], Anum_pg_depend_classid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(TriggerRelationId));
+	ScanKeyInit(&key[1], Anum_pg_depend_objid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(trigger));
+	scan = systable_beginscan(depend, DependDependerIndexId, true, NULL, 2, key);
+	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	{
+		Form_pg_depend d = (Form_pg_depend) GETSTRUCT(tuple);
+		ObjectAddress other;
+
+		if ((d->refclassid == RelationRelationId && d->refobjid == table) ||
+			(d->refclassid == RelationRelationId && d->refobjid == from &&
+			 d->deptype == DEPENDENCY_AUTO) ||
+			(d->refclassid == ProcedureRelationId && d->refobjid == function &&
+			 !paxos_is_temporary_function(ProcedureRelationId, function)) ||
+			d->deptype == DEPENDENCY_INTERNAL)
+			continue;
+		ObjectAddressSet(other, d->refclassid, d->refobjid);
+		if (other.classId == RelationRelationId &&
+			paxos_table_id(other.objectId) == op->table_ids[0])
+			paxos_ddl_not_supported("a trigger whose condition names its own table",
+									"Use TG_RELID in the trigger's function.");
+		if (paxos_object_is_sequence(&other))
+			paxos_ddl_not_supported("a sequence in the condition of a trigger",
+									"Use it in the trigger's function.");
+		if (paxos_ddl_need_object(op, &other))
+			continue;
+		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("%s cannot be used by a trigger on a consensus table",
+							   getObjectDescription(&other, false)),
+						errdetail("It is local to this node.")));
+	}
+	systable_endscan(scan);
+	table_close(depend, AccessShareLock);
+}
+
+/* Its definition, for 'table' in the place of the one that it was made on. */
+static char *
+deparse_trigger(Oid trigger, const char *table, bool replace)
+{
+	int nest_level = paxos_deparse_begin();
+	char *def =
+		TextDatumGetCString(OidFunctionCall1(F_PG_GET_TRIGGERDEF_OID, ObjectIdGetDatum(trigger)));
+	CreateTrigStmt *stmt = (CreateTrigStmt *) paxos_ddl_parse_one(def, T_CreateTrigStmt);
+	char *name = quote_qualified_identifier(stmt->relation->schemaname, stmt->relation->relname);
+	int at = stmt->relation->location;
+	StringInfoData out;
+
+	if (strncmp(def + at, name, strlen(name)) != 0 || strncmp(def, "CREATE ", 7) != 0)
+		elog(ERROR, "unexpected trigger definition \"%s\"", def);
+	initStringInfo(&out);
+	appendStringInfo(&out, "CREATE %s%.*s%s%s", replace ? "OR REPLACE " : "", at - 7, def + 7,
+					 table, def + at + strlen(name));
+	AtEOXact_GUC(true, nest_level);
+	return out.data;
+}
+
+/*
+ * A function that runs with its owner's rights is made elsewhere only on the word of who may
+ * act as its owner: where that node's administrator has dropped it, or never let it in, it
+ * must not come back because somebody here uses it for a trigger.
+ */
+static bool
+may_carry(Form_pg_proc form)
+{
+	return !form->prosecdef || superuser() ||
+		   (has_privs_of_role(GetUserId(), form->proowner) && !superuser_arg(form->proowner));
+}
+
+/* PostgreSQL writes some definitions that it cannot read again: COST 1e100 comes out as COST Infinity. */
+static bool
+can_be_parsed(const char *sql)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	volatile bool parsed = true;
+
+	PG_TRY();
+	{
+		(void) raw_parser(sql, RAW_PARSE_DEFAULT);
+	}
+	PG_CATCH();
+	{
+		if (geterrcode() != ERRCODE_SYNTAX_ERROR)
+			PG_RE_THROW();
+		MemoryContextSwitchTo(caller);
+		FlushErrorState();
+		parsed = false;
+	}
+	PG_END_TRY();
+	return parsed;
+}
+
+/*
+ * Statements that make a trigger function where there is none; NULL if its language is
+ * not one that every server has, it is not for this user to make, or its text cannot be parsed.
+ */
+static char *
+deparse_function(Oid function, char **schema, char **owner)
+{
+	HeapTuple tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(function));
+	Form_pg_proc form;
+	char *name;
+	char *out = NULL;
+	bool closed;
+	int nest_level;
+
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "cache lookup failed for function %u", function);
+	form = (Form_pg_proc) GETSTRUCT(tuple);
+	*schema = paxos_schema_name(form->pronamespace);
+	*owner = GetUserNameFromId(form->proowner, false);
+	if (form->prolang == get_language_oid("plpgsql", true) && may_carry(form))
+	{
+		/* others than its owner may call it unless somebody has said that they may not */
+		closed = PaxosFunctionAclCheck(function, ACL_ID_PUBLIC) != ACLCHECK_OK;
+		name = quote_qualified_identifier(*schema, NameStr(form->proname));
+		nest_level = paxos_deparse_begin();
+		out = psprintf("%s; ALTER FUNCTION %s() OWNER TO %s; %s",
+					   paxos_function_definition(function), name, quote_identifier(*owner),
+					   closed ? psprintf("REVOKE ALL ON FUNCTION %s() FROM PUBLIC; ", name) : "");
+		if (!can_be_parsed(out))
+			out = NULL;
+		AtEOXact_GUC(true, nest_level);
+	}
+	ReleaseSysCache(tuple);
+	return out;
+}
+
+/* What a node needs to decide whether its schema of that name may get the function (ddl/apply/trigger.c). */
+static void
+describe_schema(PaxosDdlOp *op, Oid function)
+{
+	ObjectAddress schema = {NamespaceRelationId, get_func_namespace(function), 0};
+
+	paxos_ddl_add_option(op, PAXOS_OPTION_SCHEMA_OWNER,
+						 GetUserNameFromId(paxos_object_owner(&schema), false));
+	if (superuser())
+		paxos_ddl_add_option(op, PAXOS_OPTION_BY_SUPERUSER, "");
+}
+
+/*
+ * The ordinary roles as which the function can run on another node: its owner if it is SECURITY
+ * DEFINER, and the table's owner during the action of a foreign key.
+ */
+static List *
+runs_as(Oid function, Oid table_owner)
+{
+	HeapTuple tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(function));
+	List *roles = NIL;
+	Form_pg_proc form;
+
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "cache lookup failed for function %u", function);
+	form = (Form_pg_proc) GETSTRUCT(tuple);
+	if (form->prosecdef && !superuser_arg(form->proowner))
+		roles = lappend(roles, GetUserNameFromId(form->proowner, false));
+	if (!superuser_arg(table_owner))
+		roles = lappend(roles, GetUserNameFromId(table_owner, false));
+	ReleaseSysCache(tuple);
+	return roles;
+}
+
+/* In a trial: a table with the same name and columns, which belongs to the user.  That takes no privileges of the user's. */
+static RangeVar *
+make_clone(Oid table)
+{
+	char *user = GetUserNameFromId(GetUserId(), false);
+	RangeVar *clone;
+	char *name;
+	PaxosPowers before;
+
+	LockRelationOid(table, AccessShareLock);
+	clone = paxos_copy_name(table);
+	name = quote_qualified_identifier(clone->schemaname, clone->relname);
+	paxos_copy_make_schema(get_rel_namespace(table));
+	before = paxos_take_powers();
+	paxos_ddl_run_text(
+		psprintf("CREATE TABLE %s (LIKE %s) USING heap", name, paxos_qualified_name(table)));
+	paxos_ddl_run_text(psprintf("ALTER TABLE %s OWNER TO %s", name, quote_identifier(user)));
+	paxos_give_back(before);
+	paxos_copy_show(get_rel_namespace(table));
+	return clone;
+}
+
+/* PostgreSQL would leave the row triggers of the partitions, which no statement could create on a node that joins. */
+static void
+check_replacement(const CreateTrigStmt *stmt, Relation rel)
+{
+	Oid old = get_trigger_oid(RelationGetRelid(rel), stmt->trigname, true);
+
+	if (!stmt->row && rel->rd_rel->relkind == RELKIND_PARTITIONED_TABLE && OidIsValid(old) &&
+		TRIGGER_FOR_ROW(paxos_trigger_form(old)->tgtype))
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg(
+				 "cannot replace row trigger \"%s\" of a partitioned consensus table with a statement trigger",
+				 stmt->trigname),
+			 errdetail("The partitions would keep the row trigger."),
+			 errhint("Drop the trigger first.")));
+}
+
+static bool
+create_trigger(PaxosUtility *u, void *arg)
+{
+	CreateTrigStmt *stmt = arg;
+	PaxosDdlOp op = {0};
+	PaxosUtility trial_u = *u;
+	CreateTrigStmt *copy;
+	Relation rel;
+	Oid relid;
+	Oid from;
+	int64 table_id;
+	char *table;
+	char *function = NULL;
+	char *made = NULL;
+	char *schema = NULL;
+	char *owner = NULL;
+	List *roles = NIL;
+
+	paxos_ddl_begin_statement(u, "CREATE TRIGGER on a consensus table");
+	paxos_ddl_check_trigger_name(stmt->trigname);
+
+	rel = open_named(stmt->relation, "CREATE TRIGGER");
+	relid = RelationGetRelid(rel);
+	check_trigger_privilege(relid);
+	table_id = paxos_known_table_id(relid);
+	op.kind = PAXOS_DDL_CREATE_TRIGGER;
+	op.schema = paxos_schema_name(RelationGetNamespace(rel));
+	op.owner = GetUserNameFromId(rel->rd_rel->relowner, false);
+	op.n_tables = 1;
+	op.table_ids = &table_id;
+	add_partitions(&op, rel);
+	from = stmt->constrrel != NULL ? add_referenced(&op, rel, stmt->constrrel) : InvalidOid;
+	paxos_ddl_need_unaltered(&op);
+	check_trigger_privilege(relid); /* a partition can have been attached meanwhile */
+	table = quote_qualified_identifier(op.schema, RelationGetRelationName(rel));
+	if ((op.flags & PAXOS_DDL_TREE) != 0)
+		paxos_tree_check_owners(&op, rel->rd_rel->relowner);
+	if (!stmt->replace && OidIsValid(get_trigger_oid(relid, stmt->trigname, true)))
+		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT),
+						errmsg("trigger \"%s\" for relation \"%s\" already exists", stmt->trigname,
+							   RelationGetRelationName(rel))));
+	if (stmt->isconstraint && !stmt->replace)
+		check_constraint_name(relid, stmt->trigname);
+	check_replacement(stmt, rel);
+	relation_close(rel, AccessShareLock);
+
+	copy = (CreateTrigStmt *) paxos_utility_copy(&trial_u);
+
+	PAXOS_TRIAL();
+	{
+		Oid clone;
+		Oid trigger;
+		Oid function_oid;
+
+		if (OidIsValid(from))
+			copy->constrrel = paxos_range_var(from);
+		copy->relation = make_clone(relid);
+		paxos_copy_remove_row_casts(copy->whenClause, relid);
+		paxos_utility_next(&trial_u);
+		CommandCounterIncrement();
+		clone = RangeVarGetRelid(copy->relation, NoLock, false);
+		trigger = get_trigger_oid(clone, stmt->trigname, false);
+		function_oid = paxos_trigger_form(trigger)->tgfoid;
+
+		/* All statements of the command must name the same function. */
+		LockDatabaseObject(ProcedureRelationId, function_oid, 0, AccessShareLock);
+		paxos_schema_keep_name(get_func_namespace(function_oid));
+		check_trigger(&op, trigger, clone, from, function_oid);
+		paxos_loadable_check_new(&(ObjectAddress){TriggerRelationId, trigger, 0});
+		if ((op.flags & PAXOS_DDL_TREE) != 0)
+			check_function_of_clones(function_oid);
+		if (!superuser())
+			roles = runs_as(function_oid, get_role_oid(op.owner, false));
+		op.sql = deparse_trigger(trigger, table, stmt->replace);
+		paxos_refuse_trial_names(op.sql);
+		if (function_oid >= FirstNormalObjectId)
+		{
+			int64 id = paxos_object_id(ProcedureRelationId, function_oid);
+
+			if (id != 0)
+				paxos_object_need(&op, id);
+			else
+			{
+				function = format_procedure_qualified(function_oid);
+				made = deparse_function(function_oid, &schema, &owner);
+			}
+		}
+		if (made != NULL)
+		{
+			op.sql = psprintf("%s%s", made, op.sql);
+			describe_schema(&op, function_oid);
+		}
+		else if (function != NULL) /* only says whose it must be */
+			op.sql = psprintf("ALTER FUNCTION %s OWNER TO %s; %s", function,
+							  quote_identifier(owner), op.sql);
+	}
+	PAXOS_END_TRIAL();
+
+	if (u->qc)
+		SetQueryCompletion(u->qc, CMDTAG_CREATE_TRIGGER, 0);
+	if (roles != NIL)
+		paxos_ddl_ask_namesakes(roles);
+	if (function != NULL)
+		paxos_ddl_ask_for_function(function, made != NULL ? schema : NULL, owner);
+	return paxos_ddl_submit(&op);
+}
+
+void
+paxos_ddl_create_trigger(PaxosUtility *u, CreateTrigStmt *stmt)
+{
+	paxos_ddl_until_done(u, create_trigger, stmt);
+}
+
+/* DROP TRIGGER name ON table; the table is a consensus table. */
+static bool
+drop_trigger(PaxosUtility *u, void *arg)
+{
+	DropStmt *stmt = arg;
+	PaxosDdlOp op = {0};
+	List *names = linitial_node(List, stmt->objects);
+	const char *name = strVal(llast(names));
+	RangeVar *table =
+		makeRangeVarFromNameList(list_truncate(list_copy(names), list_length(names) - 1));
+	Relation rel;
+	int64 table_id;
+	Oid trigger;
+
+	if (list_length(stmt->objects) != 1)
+		elog(ERROR, "DROP TRIGGER names %d triggers", list_length(stmt->objects));
+	paxos_ddl_begin_statement(u, "DROP TRIGGER on a consensus table");
+	if (stmt->missing_ok && !OidIsValid(RangeVarGetRelid(table, NoLock, true)))
+	{
+		ereport(NOTICE, (errmsg("relation \"%s\" does not exist, skipping", table->relname)));
+		return true;
+	}
+	rel = open_named(table, "DROP TRIGGER");
+	if (!PaxosOwnsRelation(RelationGetRelid(rel), GetUserId()))
+		aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_TABLE, RelationGetRelationName(rel));
+	trigger = paxos_user_trigger(RelationGetRelid(rel), name);
+	if (OidIsValid(trigger))
+		paxos_check_drop_trigger(trigger, false);
+	if (!OidIsValid(trigger) && !stmt->missing_ok)
+		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_OBJECT),
+						errmsg("trigger \"%s\" for table \"%s\" does not exist", name,
+							   RelationGetRelationName(rel))));
+	table_id = paxos_known_table_id(RelationGetRelid(rel));
+	op.kind = PAXOS_DDL_DROP_TRIGGER;
+	op.schema = paxos_schema_name(RelationGetNamespace(rel));
+	op.owner = GetUserNameFromId(GetUserId(), false);
+	op.n_tables = 1;
+	op.table_ids = &table_id;
+	add_partitions(&op, rel);
+	paxos_ddl_need_unaltered(&op);
+	op.sql = psprintf("DROP TRIGGER %s%s ON %s", stmt->missing_ok ? "IF EXISTS " : "",
+					  quote_identifier(name),
+					  quote_qualified_identifier(op.schema, RelationGetRelationName(rel)));
+	if (u->qc)
+		SetQueryCompletion(u->qc, CMDTAG_DROP_TRIGGER, 0);
+	if (!OidIsValid(trigger))
+		ereport(NOTICE, (errmsg("trigger \"%s\" for relation \"%s\" does not exist, skipping", name,
+								RelationGetRelationName(rel))));
+	relation_close(rel, AccessShareLock);
+	return !OidIsValid(trigger) || paxos_ddl_submit(&op);
+}
+
+void
+paxos_ddl_drop_trigger(PaxosUtility *u, DropStmt *stmt)
+{
+	paxos_ddl_until_done(u, drop_trigger, stmt);
+}

@@ -1,0 +1,58 @@
+/*
+ * scratch_storage.c
+ *	  Cheap storage for the empty tables on which DDL is tried.
+ *
+ * A trial creates tables and indexes only to roll them back.  Creating their files, and syncing each index, takes
+ * most of its time.  So these tables get no TOAST table, and their indexes are built as in indexes/build.c.
+ *
+ * State: whether such a trial is running.  It ends with the memory of the trial's subtransaction.
+ */
+#include "postgres.h"
+
+#include "utils/memutils.h"
+
+#include "ddl/trial/scratch_storage.h"
+#include "indexes/build.h"
+#include "row_locks/access_method.h"
+
+static bool active = false;
+
+/* PostgreSQL checks and stores the parameters of a TOAST table only if there is one. */
+static bool
+has_storage_parameters(const Node *stmt)
+{
+	ListCell *lc;
+
+	if (IsA(stmt, CreateStmt))
+		return ((const CreateStmt *) stmt)->options != NIL;
+	foreach (lc, IsA(stmt, AlterTableStmt) ? ((const AlterTableStmt *) stmt)->cmds : NIL)
+	{
+		AlterTableType type = lfirst_node(AlterTableCmd, lc)->subtype;
+
+		if (type == AT_SetRelOptions || type == AT_ResetRelOptions)
+			return true;
+	}
+	return false;
+}
+
+static void
+end_trial(void *arg)
+{
+	active = paxos_without_toast = false;
+	paxos_index_builds_end();
+}
+
+void
+paxos_scratch_storage_begin(const Node *stmt)
+{
+	MemoryContextCallback *callback;
+
+	if (active)
+		return;
+	callback = MemoryContextAllocZero(CurTransactionContext, sizeof(MemoryContextCallback));
+	callback->func = end_trial;
+	MemoryContextRegisterResetCallback(CurTransactionContext, callback);
+	paxos_index_builds_begin();
+	paxos_without_toast = !has_storage_parameters(stmt);
+	active = true;
+}

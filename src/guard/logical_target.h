@@ -1,0 +1,13 @@
+/*
+ * logical_target.h
+ *	  Keeps logical replication out of the internal tables (guard/logical_target.c).
+ */
+#ifndef PAXOS_GUARD_LOGICAL_TARGET_H
+#define PAXOS_GUARD_LOGICAL_TARGET_H
+
+#include "base/hook_call.h"
+
+extern void paxos_logical_target_install(void);
+extern PaxosAccessHandler paxos_logical_target_access;
+
+#endif /* PAXOS_GUARD_LOGICAL_TARGET_H */

@@ -1,0 +1,215 @@
+/*
+ * capture.c
+ *	  What the running transaction notifies of: a part of its write set, by which listeners on the
+ *	  other nodes hear it too (notify/apply.c, notify/notifier.c).
+ *
+ * PostgreSQL keeps a list of its own, and shows it to nobody.  So what adds to that is met on its
+ * way there: NOTIFY as a statement (hooks/statement.c), and pg_notify(), whose calls become calls of
+ * paxos.pg_notify() when a query is planned (hooks/call_rewrite.c).  Code in C that calls
+ * Async_Notify() itself is heard on its own node only.
+ *
+ * Kept as PostgreSQL keeps its list: what is said twice in a transaction is said once, and what a
+ * savepoint has said goes with it.  paxos.notify counts when it is said.  Everything here has been
+ * taken by PostgreSQL before, so it is valid.
+ *
+ * Not its business: the lock of NOTIFY (notify/commit_lock.c), and whether there is a write set.
+ *
+ * State: the list, in memory of the transaction.  A crash takes both along.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "catalog/pg_type.h"
+#include "common/hashfn.h"
+#include "fmgr.h"
+#include "mb/pg_wchar.h"
+#include "miscadmin.h"
+#include "utils/builtins.h"
+#include "utils/fmgroids.h"
+#include "utils/fmgrprotos.h"
+#include "utils/hsearch.h"
+#include "utils/memutils.h"
+
+#include "base/builtin_call.h"
+#include "base/compat.h"
+#include "base/require.h"
+#include "base/settings.h"
+#include "base/shmem.h"
+#include "base/stand_aside.h"
+#include "notify/capture.h"
+#include "tables/table.h"
+
+PG_FUNCTION_INFO_V1(paxos_pg_notify);
+
+/* Two counts of bytes. */
+#define NOTIFICATION_BYTES 8
+
+/* In TopTransactionContext; NULL: nothing has been said. */
+static PaxosNotification *said = NULL;
+static SubTransactionId *said_in = NULL; /* of each */
+static int n_said = 0;
+static int room = 0;
+static Size said_bytes = 0;
+static HTAB *known = NULL;     /* its keys are those of 'said' */
+static bool said_here = false; /* something, for this node alone */
+
+static uint32
+hash_of(const void *key, Size size)
+{
+	const PaxosNotification *n = key;
+
+	return hash_combine(hash_bytes((const unsigned char *) n->channel, (int) strlen(n->channel)),
+						hash_bytes((const unsigned char *) n->payload, (int) strlen(n->payload)));
+}
+
+static int
+differ(const void *a, const void *b, Size size)
+{
+	const PaxosNotification *x = a;
+	const PaxosNotification *y = b;
+
+	return strcmp(x->channel, y->channel) != 0 || strcmp(x->payload, y->payload) != 0;
+}
+
+static void
+begin(void)
+{
+	HASHCTL ctl = {.keysize = sizeof(PaxosNotification),
+				   .entrysize = sizeof(PaxosNotification),
+				   .hash = hash_of,
+				   .match = differ,
+				   .hcxt = TopTransactionContext};
+
+	room = 8;
+	said = MemoryContextAlloc(TopTransactionContext, sizeof(PaxosNotification) * room);
+	said_in = MemoryContextAlloc(TopTransactionContext, sizeof(SubTransactionId) * room);
+	known = hash_create("paxos notified", room, &ctl,
+						HASH_ELEM | HASH_FUNCTION | HASH_COMPARE | HASH_CONTEXT);
+}
+
+static Size
+bytes_of(const PaxosNotification *n)
+{
+	return NOTIFICATION_BYTES + strlen(n->channel) + strlen(n->payload);
+}
+
+void
+paxos_notified(const char *channel, const char *payload)
+{
+	PaxosNotification n = {(char *) channel, payload != NULL ? (char *) payload : ""};
+
+	if (!paxos_notify || paxos_applying || paxos_trying || !paxos_extension_here() ||
+		strlen(n.channel) > PAXOS_MAX_CHANNEL || strlen(n.payload) > PAXOS_MAX_PAYLOAD)
+	{
+		said_here = true;
+		return;
+	}
+	if (known == NULL)
+		begin();
+	if (hash_search(known, &n, HASH_FIND, NULL) != NULL)
+		return;
+	if (n_said == room)
+	{
+		said = repalloc_huge(said, sizeof(PaxosNotification) * room * 2);
+		said_in = repalloc_huge(said_in, sizeof(SubTransactionId) * room * 2);
+		room *= 2;
+	}
+	n.channel = MemoryContextStrdup(TopTransactionContext, n.channel);
+	n.payload = MemoryContextStrdup(TopTransactionContext, n.payload);
+	(void) hash_search(known, &n, HASH_ENTER, NULL);
+	said[n_said] = n;
+	said_in[n_said++] = GetCurrentSubTransactionId();
+	said_bytes += bytes_of(&n);
+}
+
+bool
+paxos_notified_alone(void)
+{
+	return paxos_notify_always && n_said > 0 && !paxos_witness && paxos_member_here();
+}
+
+bool
+paxos_notified_by_log(void)
+{
+	return !said_here && *(volatile int *) &paxos_shared->notifier_procno >= 0;
+}
+
+PaxosNotification *
+paxos_notified_all(int *n, Size *bytes)
+{
+	/* PostgreSQL's casts can produce invalid text, which no node would decode. */
+	for (int i = 0; i < n_said; i++)
+	{
+		(void) pg_verifymbstr(said[i].channel, (int) strlen(said[i].channel), false);
+		(void) pg_verifymbstr(said[i].payload, (int) strlen(said[i].payload), false);
+	}
+	*n = n_said;
+	*bytes = said_bytes;
+	return said;
+}
+
+/* ------------------------------------------------------------------
+ * pg_notify()
+ * ------------------------------------------------------------------
+ */
+
+/* paxos.pg_notify(text, text): whoever may call the other may do what it does. */
+Datum
+paxos_pg_notify(PG_FUNCTION_ARGS)
+{
+	paxos_builtin_check_execute(F_PG_NOTIFY);
+	(void) pg_notify(fcinfo);
+	paxos_notified(PG_ARGISNULL(0) ? "" : text_to_cstring(PG_GETARG_TEXT_PP(0)),
+				   PG_ARGISNULL(1) ? NULL : text_to_cstring(PG_GETARG_TEXT_PP(1)));
+	PG_RETURN_VOID();
+}
+
+void
+paxos_notified_replace(FuncExpr *call)
+{
+	Oid types[2] = {TEXTOID, TEXTOID};
+	Oid own = paxos_internal_function("pg_notify", 2, types);
+
+	if (OidIsValid(own)) /* else the script is older */
+		call->funcid = own;
+}
+
+/* ------------------------------------------------------------------
+ * What is rolled back
+ * ------------------------------------------------------------------
+ */
+
+/* What a subtransaction and those in it have said stands at the end. */
+static void
+at_subtransaction_end(SubXactEvent event, SubTransactionId my_subid, SubTransactionId parent_subid,
+					  void *arg)
+{
+	if (event != SUBXACT_EVENT_ABORT_SUB)
+		return;
+	while (n_said > 0 && said_in[n_said - 1] >= my_subid)
+	{
+		n_said--;
+		said_bytes -= bytes_of(&said[n_said]);
+		(void) hash_search(known, &said[n_said], HASH_REMOVE, NULL);
+	}
+}
+
+static void
+at_transaction_end(XactEvent event, void *arg)
+{
+	if (event != XACT_EVENT_COMMIT && event != XACT_EVENT_ABORT && event != XACT_EVENT_PREPARE)
+		return;
+	said = NULL;
+	said_in = NULL;
+	known = NULL;
+	n_said = room = 0;
+	said_bytes = 0;
+	said_here = false;
+}
+
+void
+paxos_notified_install(void)
+{
+	RegisterXactCallback(at_transaction_end, NULL);
+	RegisterSubXactCallback(at_subtransaction_end, NULL);
+}

@@ -1,0 +1,393 @@
+/*
+ * grant.c
+ *	  GRANT and REVOKE on consensus tables and their sequences, where they are issued; and
+ *	  the statements that would take or give such privileges on this node only, refused.
+ *
+ * A statement is tried as it stands, and what it did taken back: PostgreSQL says what is
+ * wrong with it.  Then it is written anew, one statement for each relation, because names
+ * mean what they mean here: roles as they are called, a sequence by the column it belongs
+ * to.  It is carried out at its slot as its grantor (privileges/grantor.c,
+ * ddl/apply/alter.c); so who that is must be the same for all its tables, and
+ * every node must have the roles (asked before it is sent).
+ *
+ * Like every statement about a table it carries the number of the last change of the
+ * table's definition; if somebody was quicker, all is looked at anew.
+ *
+ * Not here: GRANT on schemas, types and functions of all nodes (ddl/origin/object.c uses
+ * what writes a statement down); policies (ddl/origin/policy.c); ON ALL TABLES (ddl/origin/object_split.c).
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/genam.h"
+#include "access/relation.h"
+#include "access/table.h"
+#include "catalog/dependency.h"
+#include "catalog/namespace.h"
+#include "catalog/objectaddress.h"
+#include "catalog/pg_authid.h"
+#include "catalog/pg_class.h"
+#include "catalog/pg_namespace.h"
+#include "catalog/pg_policy.h"
+#include "catalog/pg_shdepend.h"
+#include "commands/sequence.h"
+#include "miscadmin.h"
+#include "utils/acl.h"
+#include "utils/builtins.h"
+#include "utils/fmgroids.h"
+#include "utils/inval.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
+
+#include "base/compat.h"
+#include "base/utility.h"
+#include "command/command.h"
+#include "ddl/catalog/object.h"
+#include "ddl/catalog/object_use.h"
+#include "ddl/origin/members.h"
+#include "ddl/origin/retry.h"
+#include "ddl/origin/statement.h"
+#include "ddl/origin/transaction.h"
+#include "ddl/trial/trial.h"
+#include "indexes/library.h"
+#include "privileges/grant.h"
+#include "privileges/grant_option.h"
+#include "privileges/grantor.h"
+#include "privileges/owner_privileges.h"
+#include "table_locks/table_lock.h"
+#include "tables/restriction.h"
+#include "tables/table.h"
+#include "writeset/referred.h"
+
+void
+paxos_deparse_privileges(StringInfo out, const GrantStmt *stmt)
+{
+	ListCell *lc;
+
+	appendStringInfoString(out, stmt->is_grant ? "GRANT " : "REVOKE ");
+	if (!stmt->is_grant && stmt->grant_option)
+		appendStringInfoString(out, "GRANT OPTION FOR ");
+	if (stmt->privileges == NIL)
+		appendStringInfoString(out, "ALL");
+	foreach (lc, stmt->privileges)
+	{
+		AccessPriv *p = lfirst_node(AccessPriv, lc);
+		ListCell *lk;
+
+		appendStringInfo(out, "%s%s", foreach_current_index(lc) > 0 ? ", " : "",
+						 p->priv_name != NULL ? p->priv_name : "ALL");
+		foreach (lk, p->cols)
+			appendStringInfo(out, "%s%s", foreach_current_index(lk) > 0 ? ", " : " (",
+							 quote_identifier(strVal(lfirst(lk))));
+		if (p->cols != NIL)
+			appendStringInfoChar(out, ')');
+	}
+}
+
+void
+paxos_deparse_grantees(StringInfo out, const GrantStmt *stmt, List **roles)
+{
+	ListCell *lc;
+
+	appendStringInfoString(out, stmt->is_grant ? " TO " : " FROM ");
+	foreach (lc, stmt->grantees)
+	{
+		RoleSpec *role = lfirst_node(RoleSpec, lc);
+
+		appendStringInfoString(out, foreach_current_index(lc) > 0 ? ", " : "");
+		if (role->roletype == ROLESPEC_PUBLIC)
+			appendStringInfoString(out, "PUBLIC");
+		else
+		{
+			char *name = GetUserNameFromId(get_rolespec_oid(role, false), false);
+
+			appendStringInfoString(out, quote_identifier(name));
+			*roles = lappend(*roles, name);
+		}
+	}
+	if (stmt->is_grant && stmt->grant_option)
+		appendStringInfoString(out, " WITH GRANT OPTION");
+	if (!stmt->is_grant && stmt->behavior == DROP_CASCADE)
+		appendStringInfoString(out, " CASCADE");
+}
+
+/* Returns false if it has to be repeated. */
+static bool
+try_grant(PaxosUtility *u, bool repeatable)
+{
+	PaxosUtility trial_u = *u;
+	PaxosTrial trial;
+	volatile bool done = false;
+
+	trial_u.pstmt = copyObject(u->pstmt);
+	trial_u.read_only_tree = false;
+	paxos_trial_begin(&trial);
+	PG_TRY();
+	{
+		paxos_utility_next(&trial_u);
+		done = true;
+	}
+	PG_CATCH();
+	{
+		if (!repeatable)
+			paxos_trial_rethrow(&trial);
+		paxos_trial_catch_concurrent_update(&trial);
+	}
+	PG_END_TRY();
+	if (done)
+		paxos_trial_end(&trial);
+	return done;
+}
+
+/*
+ * What it does and says is found out here, and taken back.  This is also the privilege check, so it comes
+ * before any lock, and other DDL can update the catalog row meanwhile.
+ */
+void
+paxos_ddl_try_grant(PaxosUtility *u)
+{
+	bool repeatable = paxos_locks_tables_everywhere();
+
+	while (!try_grant(u, repeatable))
+	{
+		CHECK_FOR_INTERRUPTS();
+		AcceptInvalidationMessages();
+	}
+}
+
+/* GRANT ... ON TABLE ignores the privileges that a sequence lacks, but ON SEQUENCE rejects them.  NULL if none is left. */
+static const GrantStmt *
+as_sent_for(const GrantStmt *stmt, Oid relid)
+{
+	GrantStmt *copy;
+	ListCell *lc;
+
+	if (get_rel_relkind(relid) != RELKIND_SEQUENCE || stmt->privileges == NIL)
+		return stmt;
+	copy = copyObjectImpl(stmt);
+	foreach (lc, copy->privileges)
+	{
+		const AccessPriv *privilege = lfirst_node(AccessPriv, lc);
+
+		if (privilege->cols != NIL)
+			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+							errmsg("column privileges are not supported on sequence \"%s\"",
+								   get_rel_name(relid)),
+							errdetail("It belongs to a consensus table."),
+							errhint("Use a privilege on the whole sequence.")));
+		if (strcmp(privilege->priv_name, "usage") != 0 &&
+			strcmp(privilege->priv_name, "select") != 0 &&
+			strcmp(privilege->priv_name, "update") != 0)
+			copy->privileges = foreach_delete_current (copy->privileges, lc);
+	}
+	return copy->privileges != NIL ? copy : NULL;
+}
+
+/* All its objects are, or belong to, consensus tables. */
+static bool
+grant(PaxosUtility *u, GrantStmt *stmt, List *relids)
+{
+	int n;
+	PaxosDdlOp op = {0};
+	StringInfoData sql;
+	List *roles = NIL;
+	ListCell *lc;
+	Oid grantor = InvalidOid;
+	px_slot defined = paxos_define_last_visible();
+	bool on_members = false;
+
+	paxos_ddl_begin_statement(u, stmt->is_grant ? "GRANT on a consensus table"
+												: "REVOKE on a consensus table");
+	paxos_ddl_try_grant(u);
+	relids = paxos_grantable_relations(relids);
+	foreach (lc, relids)
+	{
+		if (as_sent_for(stmt, lfirst_oid(lc)) == NULL)
+			relids = foreach_delete_current (relids, lc);
+	}
+	if (relids == NIL)
+		return true;
+	n = list_length(relids);
+	initStringInfo(&sql);
+	op.kind = PAXOS_DDL_NOTE;
+	op.flags = PAXOS_DDL_AS_OWNER;
+	op.n_tables = n;
+	op.table_ids = palloc_array(int64, n);
+	op.altered = palloc_array(int64, n);
+	foreach (lc, relids)
+	{
+		Oid relid = lfirst_oid(lc);
+		ObjectAddress object = {RelationRelationId, relid, 0};
+		Oid table = paxos_consensus_owner(relid);
+		Relation rel = OidIsValid(table) ? try_relation_open(table, AccessShareLock) : NULL;
+		bool sequence;
+		Oid role;
+		char *schema;
+
+		/* While the lock was waited for, a column may have gone with its sequence: what the
+		 * statement says of that must not be said of the table. */
+		if (rel != NULL && paxos_consensus_owner(relid) != table)
+		{
+			relation_close(rel, AccessShareLock);
+			rel = NULL;
+		}
+		if (rel == NULL)
+			return false;
+		sequence = get_rel_relkind(relid) == RELKIND_SEQUENCE;
+		schema = paxos_schema_name(RelationGetNamespace(rel));
+
+		role = paxos_grantor(stmt, &object);
+		on_members |= paxos_grant_depends_on_members(stmt, &object, role);
+		paxos_grantor_check_same(grantor, role);
+		if (!OidIsValid(grantor))
+			op.owner = GetUserNameFromId(role, false);
+		grantor = role;
+		paxos_ddl_require_usage(&op, RelationGetNamespace(rel));
+		if (paxos_object_id(NamespaceRelationId, RelationGetNamespace(rel)) != 0)
+			paxos_object_need(&op, paxos_object_id(NamespaceRelationId, RelationGetNamespace(rel)));
+		op.table_ids[foreach_current_index(lc)] = paxos_known_table_id(table);
+		op.altered[foreach_current_index(lc)] =
+			paxos_table_altered(op.table_ids[foreach_current_index(lc)]);
+		if (op.schema == NULL)
+			op.schema = schema;
+		appendStringInfoString(&sql, sql.len > 0 ? "; " : "");
+		paxos_deparse_privileges(&sql, as_sent_for(stmt, relid));
+		if (sequence)
+			appendStringInfo(&sql, " ON SEQUENCE %s", paxos_ddl_sequence_name(relid));
+		else
+			appendStringInfo(&sql, " ON TABLE %s",
+							 quote_qualified_identifier(schema, RelationGetRelationName(rel)));
+		paxos_deparse_grantees(&sql, stmt, &roles);
+		relation_close(rel, AccessShareLock);
+	}
+	op.sql = sql.data;
+	paxos_ddl_ask_roles(lappend(roles, GetUserNameFromId(grantor, false)));
+	if (u->qc)
+		SetQueryCompletion(u->qc, stmt->is_grant ? CMDTAG_GRANT : CMDTAG_REVOKE, 0);
+	if (!paxos_ddl_submit(&op))
+		return false;
+	if (on_members && paxos_ddl_in_transaction)
+		paxos_define_depends_on_all(defined);
+	return true;
+}
+
+/* DROP OWNED takes back what the roles have been granted, on this node only. */
+void
+paxos_grant_check_drop_owned(const DropOwnedStmt *stmt)
+{
+	Relation catalog = table_open(SharedDependRelationId, AccessShareLock);
+	ListCell *lc;
+
+	foreach (lc, stmt->roles)
+	{
+		Oid role = get_rolespec_oid(lfirst_node(RoleSpec, lc), false);
+		ScanKeyData key[2];
+		SysScanDesc scan;
+		HeapTuple tuple;
+
+		ScanKeyInit(&key[0], Anum_pg_shdepend_refclassid, BTEqualStrategyNumber, F_OIDEQ,
+					ObjectIdGetDatum(AuthIdRelationId));
+		ScanKeyInit(&key[1], Anum_pg_shdepend_refobjid, BTEqualStrategyNumber, F_OIDEQ,
+					ObjectIdGetDatum(role));
+		scan = systable_beginscan(catalog, SharedDependReferenceIndexId, true, NULL, 2, key);
+		while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+		{
+			Form_pg_shdepend d = (Form_pg_shdepend) GETSTRUCT(tuple);
+
+			if (d->dbid == MyDatabaseId && d->deptype == SHARED_DEPENDENCY_ACL &&
+				paxos_object_id(d->classid, d->objid) != 0)
+			{
+				ObjectAddress object;
+
+				ObjectAddressSet(object, d->classid, d->objid);
+				ereport(
+					ERROR,
+					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					 errmsg("cannot drop what role \"%s\" owns: it has privileges on %s, "
+							"which exists on every node",
+							GetUserNameFromId(role, false), getObjectDescription(&object, false)),
+					 errdetail("They would be revoked on this node only."),
+					 errhint("Use REVOKE first, as each role that has granted them.")));
+			}
+			if (d->dbid == MyDatabaseId && d->classid == RelationRelationId &&
+				d->deptype == SHARED_DEPENDENCY_ACL && OidIsValid(paxos_consensus_owner(d->objid)))
+				ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+								errmsg("cannot drop what role \"%s\" owns: it has privileges on "
+									   "consensus table \"%s\"",
+									   GetUserNameFromId(role, false), get_rel_name(d->objid)),
+								errdetail("They would be revoked on this node only."),
+								errhint("Use REVOKE first, as each role that has granted them.")));
+			if (d->dbid == MyDatabaseId && d->classid == PolicyRelationId &&
+				OidIsValid(paxos_policy_table(d->objid)))
+				ereport(ERROR,
+						(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						 errmsg("cannot drop what role \"%s\" owns: it is named by a policy of "
+								"consensus table \"%s\"",
+								GetUserNameFromId(role, false),
+								get_rel_name(paxos_policy_table(d->objid))),
+						 errdetail("The role would be removed from the policy on this node only."),
+						 errhint("Use ALTER POLICY or DROP POLICY first.")));
+		}
+		systable_endscan(scan);
+	}
+	table_close(catalog, AccessShareLock);
+}
+
+/*
+ * The relations a GRANT is about; '*others': there are some that do not go through the
+ * log.
+ */
+static List *
+granted_relations(GrantStmt *stmt, bool *others)
+{
+	List *result = NIL;
+	ListCell *lc;
+
+	*others = false;
+	if (stmt->objtype != OBJECT_TABLE && stmt->objtype != OBJECT_SEQUENCE)
+		return NIL;
+	if (stmt->targtype == ACL_TARGET_OBJECT)
+	{
+		foreach (lc, stmt->objects)
+		{
+			Oid relid = RangeVarGetRelid(lfirst_node(RangeVar, lc), NoLock, true);
+
+			if (OidIsValid(relid) && OidIsValid(paxos_consensus_owner(relid)))
+				result = list_append_unique_oid(result, relid);
+			else
+				*others = true;
+		}
+	}
+	return result;
+}
+
+/* '*ours': it is about consensus tables, or what belongs to them. */
+static bool
+attempt(PaxosUtility *u, void *arg)
+{
+	GrantStmt *stmt = castNode(GrantStmt, u->pstmt->utilityStmt);
+	bool *ours = arg;
+	bool others;
+	List *relids;
+
+	relids = granted_relations(stmt, &others);
+	*ours = relids != NIL;
+	if (relids == NIL)
+		return true;
+	if (others)
+		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("cannot change privileges on consensus tables and local tables "
+							   "in one statement"),
+						errhint("Name them one by one.")));
+	return grant(u, stmt, relids);
+}
+
+bool
+paxos_grant_statement(PaxosUtility *u)
+{
+	bool ours = false;
+
+	paxos_ddl_until_done(u, attempt, &ours);
+	return ours;
+}

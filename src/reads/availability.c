@@ -1,0 +1,124 @@
+/*
+ * availability.c
+ *	  Whether this node can serve clients, as far as that can be found out quickly.
+ *
+ * Some waits come before it is known whether the client wants a consensus table: at login, and before a
+ * statement is parsed.  They should hide an election or a moment of lag from applications, but must not
+ * hinder monitoring and repair on a node that is in real trouble.  So they end with a grace period, which
+ * counts from the last moment at which the node was up to date (reads/staleness.c), not from the start
+ * of the wait.  After it the node is unavailable, and nobody waits until it has caught up by itself.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/xlog.h"
+#include "libpq/libpq-be.h"
+#include "miscadmin.h"
+#include "storage/latch.h"
+#include "utils/guc.h"
+#include "utils/timestamp.h"
+
+#include "acceptor/log.h"
+#include "base/compat.h"
+#include "base/idle_node.h"
+#include "base/settings.h"
+#include "base/shmem.h"
+#include "ddl/origin/propagate.h"
+#include "net/connection.h"
+#include "reads/availability.h"
+#include "reads/staleness.h"
+#include "session/fitness.h"
+#include "session/wait.h"
+
+/* An election begins within two election timeouts; the third is for carrying it out. */
+#define GRACE_ELECTION_TIMEOUTS 3
+
+#define START_POLL_MS 10
+
+/* By its name, because the workers may not have started yet. */
+static bool
+in_cluster_database(void)
+{
+	return MyProcPort != NULL ? strcmp(MyProcPort->database_name, paxos_database) == 0
+							  : paxos_shared->database_oid == MyDatabaseId;
+}
+
+bool
+paxos_serves_client(void)
+{
+	return MyBackendType == B_BACKEND && !IsBinaryUpgrade && !RecoveryInProgress() &&
+		   in_cluster_database() && !paxos_client_is_node();
+}
+
+static bool
+is_member_with_tables(void)
+{
+	return !paxos_witness && paxos_membership_here() == PAXOS_MEMBER;
+}
+
+bool
+paxos_lacks_extension(void)
+{
+	return paxos_membership_here() == PAXOS_NO_EXTENSION;
+}
+
+bool
+paxos_looks_available(void)
+{
+	return is_member_with_tables() && !paxos_ddl_may_be_missing();
+}
+
+/* A node that has not been up to date since the server started counts from that start. */
+static px_usec
+end_of_grace(void)
+{
+	px_usec grace = (px_usec) paxos_election_timeout_ms * 1000 * GRACE_ELECTION_TIMEOUTS;
+	px_acceptor acceptor = paxos_acceptor_look();
+	px_usec since = paxos_fresh_at(&acceptor);
+	px_rating own = paxos_rating(paxos_shared->node_id);
+
+	if (since == 0)
+	{
+		px_usec now = paxos_now_us();
+		px_usec uptime = (px_usec) Max(GetCurrentTimestamp() - PgStartTime, 0);
+
+		since = now - Min(now, uptime);
+	}
+	if (!px_is_fit(own.grade) && !*(volatile bool *) &paxos_shared->reaches_leader)
+		since = Min(since, own.since);
+	return since + grace;
+}
+
+bool
+paxos_try_catch_up(void)
+{
+	static uint32 wait_event = 0;
+	px_usec deadline;
+
+	if (!in_cluster_database())
+		return false;
+	deadline = end_of_grace();
+	while (!paxos_witness && paxos_membership_here() == PAXOS_NO_DATABASE &&
+		   paxos_now_us() < deadline)
+	{
+		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, START_POLL_MS,
+						 paxos_wait_event(&wait_event, "PaxosStart"));
+		ResetLatch(MyLatch);
+		CHECK_FOR_INTERRUPTS();
+	}
+	if (!is_member_with_tables() || paxos_now_us() >= deadline)
+		return false;
+	paxos_use_note();
+	return paxos_member_caught_up_in_time(deadline);
+}
+
+bool
+paxos_try_become_fit(void)
+{
+	if (paxos_row_locks != PAXOS_LOCKS_CLUSTER)
+		return true;
+	paxos_fitness_want();
+	return paxos_fitness_await((px_usec) paxos_election_timeout_ms * 1000 *
+							   GRACE_ELECTION_TIMEOUTS);
+}

@@ -1,0 +1,27 @@
+/*
+ * availability.h
+ *	  Whether this node can serve clients, as far as that can be found out quickly
+ *	  (reads/availability.c).
+ */
+#ifndef PAXOS_READS_AVAILABILITY_H
+#define PAXOS_READS_AVAILABILITY_H
+
+/* Is this a client's session in a database that paxos.database names, on a primary? */
+extern bool paxos_serves_client(void);
+
+/* Have the workers found the database without it?  Needs no transaction. */
+extern bool paxos_lacks_extension(void);
+
+/* Is this node a member with tables, and up to date by its own knowledge?  Does not wait. */
+extern bool paxos_looks_available(void);
+
+/*
+ * Wait until this node has applied every commit that was acknowledged before the call.  Returns false,
+ * without an error, if the node is unavailable.  Needs no transaction.  A cancel raises its error.
+ */
+extern bool paxos_try_catch_up(void);
+
+/* The same wait until this node is fit, if writes need that. */
+extern bool paxos_try_become_fit(void);
+
+#endif /* PAXOS_READS_AVAILABILITY_H */

@@ -1,0 +1,278 @@
+/*
+ * transparent_read.c
+ *	  paxos.transparent_reads: waits that come before a statement is parsed, and at most one wait for
+ *	  each statement of the client.
+ *
+ * A linearizable read normally waits when its executor starts (reads/read_consistency.c).  Only then is it
+ * known whether the statement reads a consensus table, so BEGIN, SELECT 1 and monitoring queries never
+ * wait.  That is too late in two cases, in which the session waits as soon as the request has arrived
+ * (hooks/client_message.c):
+ *
+ * - This node may lack DDL that has been acknowledged (ddl/origin/propagate.c).  The parser would not find the
+ *   new names, and the session would hold locks that the learner needs.
+ * - The request may take the snapshot of a REPEATABLE READ or SERIALIZABLE transaction.  If the same
+ *   request begins that transaction, BEGIN waits instead.
+ *
+ * These waits are skipped on a node that is unavailable (reads/availability.c).  A statement that reads a
+ * consensus table then still waits in the executor, or fails there.  A name that is not found gives
+ * 57P03, because the object may well exist.  So does DDL that the node applies while the statement waits: it
+ * may need the statement's locks (session/doomed.c), or have outdated its plan.
+ *
+ * The client has sent a message before the server begins to process it.  So one read index serves
+ * everything that the message does: all statements of a simple query, and all queries of their functions
+ * and triggers.  A message is recognized by its statement timestamp.
+ *
+ * State: of this process.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "miscadmin.h"
+#include "utils/inval.h"
+#include "utils/snapmgr.h"
+
+#include "base/settings.h"
+#include "base/shmem.h"
+#include "net/client_input.h"
+#include "reads/availability.h"
+#include "reads/read_consistency.h"
+#include "reads/transparent_read.h"
+#include "session/doomed.h"
+#include "session/wait.h"
+
+/* The last wait: for which message, and the slot that was applied after it. */
+static TimestampTz waited_for = 0;
+static px_slot read_index = 0;
+
+/* The current request is a simple query that was awaited here, and has waited before it was read. */
+static bool simple_request = false;
+static bool request_has_waited = false;
+
+/* The wait before the current request has failed. */
+static bool node_is_unavailable = false;
+
+/* Then: the slot that had been applied before the latest query was planned. */
+static px_slot planned_at = 0;
+
+static bool snapshot_is_valid = false;
+
+static void explain_missing_name(void *arg);
+static ErrorContextCallback missing_name_callback = {.callback = explain_missing_name};
+
+bool
+paxos_reads_are_transparent(void)
+{
+	return paxos_transparent_reads && paxos_read_consistency == PAXOS_READ_LINEARIZABLE;
+}
+
+/* ---- one wait for each message ---- */
+
+/* Background workers need not set the timestamp for each statement. */
+static bool
+message_has_waited(void)
+{
+	return request_has_waited ||
+		   (MyBackendType == B_BACKEND && waited_for == GetCurrentStatementStartTimestamp());
+}
+
+px_slot
+paxos_statement_read_index(void)
+{
+	if (!message_has_waited())
+	{
+		read_index = paxos_wait_read_index();
+		waited_for = GetCurrentStatementStartTimestamp();
+	}
+	return read_index;
+}
+
+static bool
+try_wait(void)
+{
+	if (!paxos_try_catch_up())
+		return false;
+	read_index = paxos_applied_here();
+	return true;
+}
+
+bool
+paxos_statement_try_read_index(void)
+{
+	if (message_has_waited())
+		return true;
+	if (!try_wait())
+		return false;
+	waited_for = GetCurrentStatementStartTimestamp();
+	return true;
+}
+
+/* ---- plans that were made before the node had caught up ---- */
+
+void
+paxos_transparent_before_plan(void)
+{
+	if (!node_is_unavailable)
+		return;
+	planned_at = paxos_applied_here();
+	AcceptInvalidationMessages();
+}
+
+/* A plan's locks do not keep DDL from replacing a function, or from attaching a partition. */
+void
+paxos_transparent_check_plan(void)
+{
+	if (node_is_unavailable && message_has_waited() &&
+		Min(paxos_queue_defined(), read_index) > planned_at)
+		ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
+						errmsg("the statement was planned before this node had caught up with DDL"),
+						errhint("Retry the transaction.")));
+}
+
+/* ---- transaction snapshots ---- */
+
+/* Would the next query take a snapshot for its whole transaction? */
+static bool
+transaction_snapshot_is_next(void)
+{
+	if (!IsTransactionOrTransactionBlock())
+		return DefaultXactIsoLevel >= XACT_REPEATABLE_READ;
+	return IsolationUsesXactSnapshot() && !FirstSnapshotSet && !IsAbortedTransactionBlockState();
+}
+
+/* May another statement follow this one before the next request? */
+static bool
+request_may_continue(const PlannedStmt *pstmt, const char *query_string)
+{
+	const char *rest;
+
+	if (!simple_request)
+		return true;
+	if (pstmt->stmt_location < 0 || pstmt->stmt_len <= 0)
+		return false;
+	rest = query_string + pstmt->stmt_location + pstmt->stmt_len;
+	return rest[strspn(rest, "; \t\r\n")] != '\0';
+}
+
+/* Does the statement end a transaction, so that the rest of the query runs in another? */
+static bool
+ends_transaction(const Node *statement)
+{
+	const TransactionStmt *transaction = (const TransactionStmt *) statement;
+
+	return IsA(statement, TransactionStmt) &&
+		   (transaction->kind == TRANS_STMT_COMMIT || transaction->kind == TRANS_STMT_ROLLBACK);
+}
+
+static bool
+imports_snapshot(const Node *statement)
+{
+	const VariableSetStmt *set = (const VariableSetStmt *) statement;
+
+	return IsA(statement, VariableSetStmt) && set->kind == VAR_SET_MULTI &&
+		   strcmp(set->name, "TRANSACTION SNAPSHOT") == 0;
+}
+
+void
+paxos_transparent_after_utility(const PlannedStmt *pstmt, const char *query_string)
+{
+	const Node *statement = pstmt->utilityStmt;
+
+	if (imports_snapshot(statement))
+		snapshot_is_valid = true;
+	else if (!request_may_continue(pstmt, query_string))
+		return;
+	else if (ends_transaction(statement))
+	{
+		if (simple_request && !request_has_waited && DefaultXactIsoLevel >= XACT_REPEATABLE_READ)
+			request_has_waited = try_wait();
+	}
+	else if (transaction_snapshot_is_next())
+		snapshot_is_valid = snapshot_is_valid || paxos_statement_try_read_index();
+}
+
+bool
+paxos_transaction_snapshot_is_valid(void)
+{
+	return snapshot_is_valid;
+}
+
+void
+paxos_transparent_at_transaction_end(void)
+{
+	snapshot_is_valid = request_has_waited;
+}
+
+/* ---- requests ---- */
+
+/* An error context callback, which is installed for a request on a node that is unavailable. */
+static void
+explain_missing_name(void *arg)
+{
+	switch (geterrcode())
+	{
+		case ERRCODE_UNDEFINED_TABLE:
+		case ERRCODE_UNDEFINED_COLUMN:
+		case ERRCODE_UNDEFINED_FUNCTION:
+		case ERRCODE_UNDEFINED_OBJECT:
+		case ERRCODE_UNDEFINED_SCHEMA:
+
+			/* Only the parser's errors about the client's own statement have a position. */
+			if (geterrposition() == 0)
+				break;
+			errcode(ERRCODE_CANNOT_CONNECT_NOW);
+			errdetail("This node is not up to date, so the object may exist in the cluster.");
+			errhint("Connect to another node.  paxos_health() shows what is wrong with this one.");
+			break;
+		default:
+			break;
+	}
+}
+
+bool
+paxos_transparent_awaits_requests(void)
+{
+	return paxos_reads_are_transparent() && paxos_serves_client() && paxos_input_can_be_seen();
+}
+
+void
+paxos_transparent_before_request(bool simple_query)
+{
+	bool for_snapshot;
+
+	if (!paxos_transparent_awaits_requests())
+		return;
+	simple_request = simple_query;
+	for_snapshot = transaction_snapshot_is_next();
+	if (!for_snapshot && paxos_looks_available())
+		return;
+	if (try_wait())
+	{
+		request_has_waited = simple_query;
+		snapshot_is_valid = snapshot_is_valid || !FirstSnapshotSet;
+	}
+	else if (!paxos_lacks_extension())
+	{
+		node_is_unavailable = true;
+		planned_at = paxos_applied_here();
+		paxos_began_behind |= !IsTransactionOrTransactionBlock();
+	}
+}
+
+void
+paxos_transparent_begin_request(void)
+{
+	if (!node_is_unavailable || error_context_stack == &missing_name_callback)
+		return;
+	missing_name_callback.previous = error_context_stack;
+	error_context_stack = &missing_name_callback;
+}
+
+void
+paxos_transparent_after_request(void)
+{
+	simple_request = request_has_waited = node_is_unavailable = false;
+	paxos_began_behind &= IsTransactionOrTransactionBlock();
+	snapshot_is_valid = snapshot_is_valid && FirstSnapshotSet;
+	if (error_context_stack == &missing_name_callback)
+		error_context_stack = missing_name_callback.previous;
+}

@@ -1,0 +1,22 @@
+/*
+ * origin.h
+ *	  Statements about roles and settings in a replicated database (roles/origin.c).
+ */
+#ifndef PAXOS_ROLES_ORIGIN_H
+#define PAXOS_ROLES_ORIGIN_H
+
+#include "base/utility.h"
+
+/* True if it is such a statement, and has been executed. */
+extern bool paxos_role_statement(PaxosUtility *u);
+
+/*
+ * Does DDL with this text and owner depend on a role or privilege that this transaction has made, and
+ * that other nodes do not have yet?
+ */
+extern bool paxos_needs_uncommitted_role(const char *sql, const char *owner);
+
+/* The commands, of PaxosCommand *, that give all nodes the roles and settings of this one. */
+extern List *paxos_role_commands_for_all(void);
+
+#endif /* PAXOS_ROLES_ORIGIN_H */

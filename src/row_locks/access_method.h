@@ -1,0 +1,53 @@
+/*
+ * access_method.h
+ *	  The table access method of consensus tables (row_locks/access_method.c).
+ */
+#ifndef PAXOS_ROW_LOCKS_ACCESS_METHOD_H
+#define PAXOS_ROW_LOCKS_ACCESS_METHOD_H
+
+#include "access/tableam.h"
+#include "executor/tuptable.h"
+#include "nodes/plannodes.h"
+#include "utils/relcache.h"
+
+#include "replicated/stored_form.h"
+
+/* Called after each change of a row.  'before' is NULL for an insert, and 'after' for a delete. */
+typedef void (*PaxosRowChangeHook)(Relation rel, ItemPointer before, TupleTableSlot *after);
+extern PaxosRowChangeHook paxos_row_change_hook;
+
+/* Called after a row has been locked, for a locking clause or before a change. */
+typedef void (*PaxosRowLockHook)(Relation rel, TupleTableSlot *row, LockTupleMode mode);
+extern PaxosRowLockHook paxos_row_lock_hook;
+
+/* Called for each row of an index build in place of the build's own callback, with a PaxosIndexBuild as its state. */
+extern IndexBuildCallback paxos_index_build_hook;
+
+/* Called before and after the scan of an index build. */
+typedef void (*PaxosIndexScanHook)(Relation index, bool finished);
+extern PaxosIndexScanHook paxos_index_build_scan_hook;
+
+typedef struct PaxosIndexBuild
+{
+	Relation table;
+	IndexBuildCallback callback;
+	void *state;
+	const List *expressions; /* of the index */
+} PaxosIndexBuild;
+
+/* False before the extension's script is updated to 1.2, when consensus tables have the heap's handler. */
+extern bool paxos_reports_row_changes(Relation rel);
+
+/* Does this session lock rows across nodes now? */
+extern bool paxos_row_locks_wanted(void);
+
+/* Raises an error if it does, and the extension's script is too old for that. */
+extern void paxos_row_locks_require(Relation rel);
+
+/* The statement is about to change consensus tables. */
+extern void paxos_row_locks_note_statement(const PlannedStmt *stmt);
+
+/* New consensus tables get no TOAST table (ddl/trial/scratch_storage.c). */
+extern bool paxos_without_toast;
+
+#endif /* PAXOS_ROW_LOCKS_ACCESS_METHOD_H */

@@ -1,0 +1,48 @@
+/*
+ * manager.h
+ *	  This node's part of the row lock manager, in shared memory (row_locks/manager.c).
+ */
+#ifndef PAXOS_ROW_LOCKS_MANAGER_H
+#define PAXOS_ROW_LOCKS_MANAGER_H
+
+#include "base/key_file.h"
+#include "core/px_lock_manager.h"
+
+/* Locks of all transactions that one node has room for. */
+#define PAXOS_MAX_ROW_LOCKS 32768
+
+/* ---- sessions ---- */
+
+/*
+ * Requests locks for this process, and returns their state as px_locks_state() does.  *first_id names the first
+ * of them.  The process's latch is set when one is decided.
+ */
+extern px_lock_state paxos_lock_manager_request(const px_lock *locks, int n, uint64 *first_id,
+												px_slot *slot);
+
+/* The same later. */
+extern px_lock_state paxos_lock_manager_state(uint64 first_id, px_slot *slot);
+
+/* Releases this process's locks from that one on.  Never raises an error. */
+extern void paxos_lock_manager_release(uint64 first_id, px_slot committed);
+
+/* The name of the key file in which a process lists the rows of its implicit locks. */
+extern PaxosKeyFileName paxos_lock_manager_list_of(int pid);
+
+/* Adds a row to this process's list, unless another transaction may have it.  Returns whether it has. */
+extern bool paxos_lock_manager_list_unmarked(PaxosKeyFile *list, uint64 key, uint8 modes);
+
+/* ---- proposer ---- */
+
+/* Has a tick been asked for before its time? */
+extern bool paxos_lock_manager_wants_tick(void);
+
+/* As px_locks_tick() and px_locks_prefers(). */
+extern px_usec paxos_lock_manager_tick(const px_lock_view *view);
+extern bool paxos_lock_manager_prefers(px_ballot ballot, px_node node);
+
+extern void paxos_lock_manager_install(void);
+extern Size paxos_lock_manager_shmem_size(void);
+extern void paxos_lock_manager_shmem_init(void);
+
+#endif /* PAXOS_ROW_LOCKS_MANAGER_H */

@@ -1,0 +1,744 @@
+/*
+ * origin.c
+ *	  Sequences of serial and identity columns: what can be changed about one - where it goes
+ *	  on, and how many values a session takes at once - and how a column gets one after it
+ *	  was made.
+ *
+ * An ordered sequence can be changed in any way.  Otherwise
+ * each node has a sequence of its own for such a column, which counts in steps of
+ * PAXOS_SEQUENCE_STEP from the node's id (ddl/apply/definition.c).  So a value that is given for
+ * all of them means, on each, the first of its own that is not below; and what would
+ * change the step, or end or turn around a sequence where another node's goes on, is
+ * refused.  The statement travels as one about the column, for each node has named its
+ * sequence by itself; also where the column is serial, which PostgreSQL would refuse.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/table.h"
+#include "catalog/dependency.h"
+#include "catalog/namespace.h"
+#include "catalog/partition.h"
+#include "catalog/pg_attrdef.h"
+#include "catalog/pg_class.h"
+#include "catalog/pg_inherits.h"
+#include "catalog/pg_sequence.h"
+#include "catalog/pg_type.h"
+#include "commands/defrem.h"
+#include "miscadmin.h"
+#include "parser/parse_type.h"
+#include "tcop/utility.h"
+#include "utils/acl.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
+#include "utils/syscache.h"
+
+#include "base/compat.h"
+#include "base/error.h"
+#include "base/utility.h"
+#include "command/command.h"
+#include "convert/conversion_lock.h"
+#include "convert/convertible.h"
+#include "ddl/catalog/matview.h"
+#include "ddl/catalog/object.h"
+#include "ddl/catalog/object_use.h"
+#include "ddl/deparse/table.h"
+#include "ddl/origin/members.h"
+#include "ddl/origin/partition_tree.h"
+#include "ddl/origin/restore.h"
+#include "ddl/origin/retry.h"
+#include "ddl/origin/statement.h"
+#include "ddl/trial/subject.h"
+#include "ddl/trial/trial.h"
+#include "privileges/kept_privileges.h"
+#include "sequences/catalog.h"
+#include "sequences/deparse.h"
+#include "sequences/ordered_catalog.h"
+#include "sequences/origin.h"
+#include "sequences/owned_catalog.h"
+#include "tables/inheritance.h"
+#include "tables/table.h"
+
+/* ------------------------------------------------------------------
+ * Options
+ * ------------------------------------------------------------------
+ */
+
+static const char *
+option_text(const DefElem *e)
+{
+	if (strcmp(e->defname, "restart") == 0)
+		return "RESTART";
+	if (strcmp(e->defname, "start") == 0)
+		return "SET START";
+	if (strcmp(e->defname, "cache") == 0)
+		return "SET CACHE";
+	return NULL;
+}
+
+/*
+ * Does the option say what is so already?  Tools compare the catalog with their model, and
+ * write back what differs: INCREMENT 1, where each node counts in steps of its own.
+ */
+static bool
+is_so(const DefElem *e, const FormData_pg_sequence *s, bool ordered)
+{
+	bool given = e->arg != NULL;
+
+	/* The defaults of its bounds depend on other options. */
+	if (ordered && !given)
+		return false;
+	if (strcmp(e->defname, "increment") == 0)
+		return defGetInt64((DefElem *) e) == s->seqincrement ||
+			   (!ordered && defGetInt64((DefElem *) e) * PAXOS_SEQUENCE_STEP == s->seqincrement);
+	if (strcmp(e->defname, "minvalue") == 0)
+		return s->seqmin == (given ? defGetInt64((DefElem *) e) : 1);
+	if (strcmp(e->defname, "maxvalue") == 0)
+		return s->seqmax ==
+			   (given ? defGetInt64((DefElem *) e) : paxos_sequence_last_of_type(s->seqtypid));
+	if (strcmp(e->defname, "cycle") == 0)
+		return given && boolVal(e->arg) == s->seqcycle;
+	if (strcmp(e->defname, "as") == 0)
+		return typenameTypeId(NULL, defGetTypeName((DefElem *) e)) == s->seqtypid;
+	return false;
+}
+
+List *
+paxos_sequence_others(Oid sequence, const List *options)
+{
+	HeapTuple tuple = SearchSysCache1(SEQRELID, ObjectIdGetDatum(sequence));
+	bool ordered = paxos_is_ordered(sequence);
+	List *others = NIL;
+	ListCell *lc;
+
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "cache lookup failed for sequence %u", sequence);
+	foreach (lc, options)
+	{
+		if (!is_so(lfirst_node(DefElem, lc), (Form_pg_sequence) GETSTRUCT(tuple), ordered))
+			others = lappend(others, lfirst(lc));
+	}
+	ReleaseSysCache(tuple);
+	return others;
+}
+
+/* The clause of ALTER TABLE that travels. */
+static char *
+deparse_change(Oid table, AttrNumber attnum, Oid sequence, const List *options)
+{
+	HeapTuple tuple = SearchSysCache1(SEQRELID, ObjectIdGetDatum(sequence));
+	const char *given[3] = {NULL};
+	StringInfoData out;
+	ListCell *lc;
+	int64 min;
+	int64 max;
+
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "cache lookup failed for sequence %u", sequence);
+	min = ((Form_pg_sequence) GETSTRUCT(tuple))->seqmin;
+	max = ((Form_pg_sequence) GETSTRUCT(tuple))->seqmax;
+	ReleaseSysCache(tuple);
+	initStringInfo(&out);
+	appendStringInfo(&out, "ALTER COLUMN %s", quote_identifier(get_attname(table, attnum, false)));
+	foreach (lc, options)
+	{
+		DefElem *e = lfirst_node(DefElem, lc);
+		const char *text = option_text(e);
+
+		if (text == NULL)
+			ereport(ERROR,
+					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					 errmsg("this change of a sequence is not supported on consensus table "
+							"\"%s\"",
+							get_rel_name(table)),
+					 errdetail("Each node's sequence counts in steps of %d, so that no two nodes "
+							   "draw the same value; RESTART, START and CACHE can be changed.",
+							   PAXOS_SEQUENCE_STEP)));
+		for (int i = 0; i < lengthof(given); i++)
+		{
+			if (given[i] != NULL && strcmp(given[i], text) == 0)
+				ereport(ERROR, (errcode(ERRCODE_SYNTAX_ERROR),
+								errmsg("conflicting or redundant options")));
+			if (given[i] == NULL)
+			{
+				given[i] = text;
+				break;
+			}
+		}
+		appendStringInfo(&out, " %s", text);
+		if (e->arg != NULL)
+		{
+			int64 value = defGetInt64(e);
+
+			/* as PostgreSQL says; and every node must have a value left */
+			if (strcmp(e->defname, "cache") != 0 &&
+				(value < min || !paxos_sequence_leaves_room(value, max)))
+				ereport(ERROR,
+						(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+						 errmsg("%s value (" INT64_FORMAT ") is not between MINVALUE (" INT64_FORMAT
+								") and MAXVALUE (" INT64_FORMAT ") less %d",
+								strcmp(e->defname, "start") == 0 ? "START" : "RESTART", value, min,
+								max, PAXOS_SEQUENCE_STEP)));
+			if (strcmp(e->defname, "cache") == 0 && value <= 0)
+				ereport(ERROR,
+						(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+						 errmsg("CACHE (" INT64_FORMAT ") must be greater than zero", value)));
+			appendStringInfo(&out, "%s " INT64_FORMAT,
+							 strcmp(e->defname, "cache") == 0 ? "" : " WITH", value);
+		}
+	}
+	return out.data;
+}
+
+static bool
+column_is_identity(Oid table, AttrNumber attnum)
+{
+	HeapTuple tuple = SearchSysCache2(ATTNUM, ObjectIdGetDatum(table), Int16GetDatum(attnum));
+	bool result;
+
+	if (!HeapTupleIsValid(tuple))
+		return false;
+	result = ((Form_pg_attribute) GETSTRUCT(tuple))->attidentity != '\0';
+	ReleaseSysCache(tuple);
+	return result;
+}
+
+static Oid
+sequence_type(const DefElem *as)
+{
+	Oid type = typenameTypeId(NULL, defGetTypeName((DefElem *) as));
+
+	if (type != INT2OID && type != INT4OID && type != INT8OID)
+		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+						errmsg("sequence type must be smallint, integer, or bigint")));
+	return type;
+}
+
+/*
+ * AS: what follows when a column has got another type.  ALTER TABLE has no word for it, so it
+ * travels as ALTER SEQUENCE schema.table.column.
+ */
+static bool
+alter_type(PaxosAlter *s, AttrNumber attnum, Oid sequence, const DefElem *as, CommandTag tag)
+{
+	Oid type = sequence_type(as);
+	HeapTuple tuple = SearchSysCache1(SEQRELID, ObjectIdGetDatum(sequence));
+	int64 max;
+
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "cache lookup failed for sequence %u", sequence);
+	max = ((Form_pg_sequence) GETSTRUCT(tuple))->seqmax;
+	ReleaseSysCache(tuple);
+	if (max > paxos_sequence_last_of_type(type))
+		paxos_refuse(s->table, "a smaller type of a sequence", NULL);
+	appendStringInfo(&s->sql, "ALTER SEQUENCE %s.%s AS %s", paxos_alter_qualified(s),
+					 quote_identifier(get_attname(s->table, attnum, false)), format_type_be(type));
+	return paxos_alter_send(s, tag);
+}
+
+/* One option as ALTER SEQUENCE takes it.  Its value is checked at the slot. */
+static char *
+deparse_option(const PaxosAlter *s, DefElem *e)
+{
+	static const char *const numeric[] = {"increment", "minvalue", "maxvalue",
+										  "start",     "restart",  "cache"};
+
+	if (strcmp(e->defname, "cycle") == 0)
+		return boolVal(e->arg) ? "CYCLE" : "NO CYCLE";
+	if (strcmp(e->defname, "as") == 0)
+		return psprintf("AS %s", format_type_be(sequence_type(e)));
+	for (int i = 0; i < lengthof(numeric); i++)
+	{
+		if (strcmp(e->defname, numeric[i]) != 0)
+			continue;
+		if (e->arg != NULL)
+			return psprintf("%s " INT64_FORMAT, e->defname, defGetInt64(e));
+		return strcmp(e->defname, "restart") == 0 ? "RESTART" : psprintf("NO %s", e->defname);
+	}
+	paxos_refuse(s->table, "this change of a sequence", NULL);
+}
+
+/* An ordered sequence has the same options on all nodes, and can have any. */
+static bool
+alter_ordered(PaxosAlter *s, AttrNumber attnum, const List *options, CommandTag tag)
+{
+	List *seen = NIL;
+	ListCell *lc;
+
+	appendStringInfo(&s->sql, "ALTER SEQUENCE %s.%s", paxos_alter_qualified(s),
+					 quote_identifier(get_attname(s->table, attnum, false)));
+	foreach (lc, options)
+	{
+		DefElem *e = lfirst_node(DefElem, lc);
+
+		if (list_member(seen, makeString(e->defname)))
+			ereport(ERROR,
+					(errcode(ERRCODE_SYNTAX_ERROR), errmsg("conflicting or redundant options")));
+		seen = lappend(seen, makeString(e->defname));
+		appendStringInfo(&s->sql, " %s", deparse_option(s, e));
+	}
+	return paxos_alter_send(s, tag);
+}
+
+/* ALTER SEQUENCE of a column's sequence, and what ALTER TABLE says of it. */
+static bool
+alter_sequence(PaxosAlter *s, AttrNumber attnum, Oid sequence, const List *options, CommandTag tag)
+{
+	paxos_ddl_check_owner(s->table);
+	options = paxos_sequence_others(sequence, options);
+	if (options == NIL)
+		return paxos_alter_nothing(s, tag);
+	if (paxos_is_former_serial(sequence))
+		paxos_refuse(s->table, "altering a second sequence of an identity column",
+					 "Drop it instead.");
+	if (paxos_is_ordered(sequence))
+		return alter_ordered(s, attnum, options, tag);
+	if (list_length(options) == 1 && strcmp(linitial_node(DefElem, options)->defname, "as") == 0)
+		return alter_type(s, attnum, sequence, linitial(options), tag);
+	appendStringInfo(&s->sql, "ALTER TABLE %s %s", paxos_alter_qualified(s),
+					 deparse_change(s->table, attnum, sequence, options));
+	return paxos_alter_send(s, tag);
+}
+
+static bool
+alter_own_sequence(PaxosUtility *u, AlterSeqStmt *stmt, Oid table, Oid sequence)
+{
+	PaxosAlter s;
+	Oid owner;
+	int32 column;
+
+	if (!paxos_alter_begin(&s, u, table, sequence, "ALTER SEQUENCE of a consensus table"))
+		return false;
+	if (!sequenceIsOwned(sequence, DEPENDENCY_AUTO, &owner, &column) &&
+		!sequenceIsOwned(sequence, DEPENDENCY_INTERNAL, &owner, &column))
+		return false;
+	return alter_sequence(&s, (AttrNumber) column, sequence, stmt->options, CMDTAG_ALTER_SEQUENCE);
+}
+
+bool
+paxos_sequence_alter_identity(PaxosAlter *s, const AlterTableCmd *cmd)
+{
+	AttrNumber attnum = get_attnum(s->table, cmd->name);
+	Oid sequence = paxos_ddl_sequence_of(s->table, attnum);
+
+	if (attnum == InvalidAttrNumber)
+		ereport(ERROR,
+				(errcode(ERRCODE_UNDEFINED_COLUMN),
+				 errmsg("column \"%s\" of relation \"%s\" does not exist", cmd->name, s->name)));
+	if (!OidIsValid(sequence) || !column_is_identity(s->table, attnum))
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("column \"%s\" of relation \"%s\" is not an identity column",
+							   cmd->name, s->name)));
+	return alter_sequence(s, attnum, sequence, castNode(List, cmd->def), CMDTAG_ALTER_TABLE);
+}
+
+/* ------------------------------------------------------------------
+ * A column becomes serial, in the three statements that pg_dump makes of it
+ * ------------------------------------------------------------------
+ *
+ * CREATE SEQUENCE is this node's alone.  ALTER SEQUENCE ... OWNED BY makes the column what
+ * "serial" is: at the slot every node gives it a sequence of its own, and the default.
+ * While a dump is restored, the default is left to the SET DEFAULT that follows.
+ */
+
+static bool
+owned_by_column(Oid sequence, Oid table, const char *column)
+{
+	Oid owner;
+	int32 attnum;
+
+	return OidIsValid(sequence) && get_rel_relkind(sequence) == RELKIND_SEQUENCE &&
+		   sequenceIsOwned(sequence, DEPENDENCY_AUTO, &owner, &attnum) && owner == table &&
+		   attnum == get_attnum(table, column);
+}
+
+static bool
+is_partitioned_or_partition(Oid table)
+{
+	return get_rel_relkind(table) == RELKIND_PARTITIONED_TABLE || get_rel_relispartition(table);
+}
+
+static Form_pg_attribute
+column_named(Oid table, const char *column)
+{
+	HeapTuple tuple = SearchSysCacheCopyAttName(table, column);
+
+	if (!HeapTupleIsValid(tuple) || ((Form_pg_attribute) GETSTRUCT(tuple))->attnum <= 0)
+		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_COLUMN),
+						errmsg("column \"%s\" of relation \"%s\" does not exist", column,
+							   get_rel_name(table))));
+	return (Form_pg_attribute) GETSTRUCT(tuple);
+}
+
+/* These statements have no trial.  A column that is not like "serial" has its default set late in a snapshot. */
+static bool
+may_draw(Oid table, const FormData_pg_attribute *att)
+{
+	Oid type = getBaseType(att->atttypid);
+
+	return att->attidentity == '\0' && att->attgenerated == '\0' && !paxos_is_matview(table) &&
+		   (paxos_is_serial_like(att) || ((type == INT2OID || type == INT4OID || type == INT8OID) &&
+										  !is_partitioned_or_partition(table)));
+}
+
+/* The column's default if that draws from the sequence already. */
+static Oid
+default_drawing_from(Oid table, AttrNumber attnum, Oid sequence)
+{
+	Relation rel = table_open(table, AccessShareLock);
+	bool draws = paxos_default_sequence(rel, attnum) == sequence;
+
+	table_close(rel, AccessShareLock);
+	return draws ? GetAttrDefaultOid(table, attnum) : InvalidOid;
+}
+
+/* Does OWNED BY leave the column without a default?  A dump sets it by itself, if there is one. */
+static bool
+default_comes_later(const PaxosAlter *s, const FormData_pg_attribute *att)
+{
+	return !att->atthasdef && !is_partitioned_or_partition(s->table) &&
+		   (paxos_restoring() || !paxos_is_serial_like(att));
+}
+
+static void
+check_may_own(const PaxosAlter *s, Oid sequence, const char *column)
+{
+	HeapTuple tuple = SearchSysCache1(RELOID, ObjectIdGetDatum(sequence));
+	Form_pg_attribute att = column_named(s->table, column);
+	FormData_pg_attribute as_needed = *att;
+	Oid own_default = default_drawing_from(s->table, att->attnum, sequence);
+	Form_pg_class c;
+
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "cache lookup failed for relation %u", sequence);
+	c = (Form_pg_class) GETSTRUCT(tuple);
+	if (c->relkind != RELKIND_SEQUENCE)
+		ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
+						errmsg("\"%s\" is not a sequence", NameStr(c->relname))));
+	if (!PaxosOwnsRelation(sequence, GetUserId()))
+		aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_SEQUENCE, NameStr(c->relname));
+	if (c->relowner != s->owner)
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("sequence must have same owner as table it is linked to")));
+	if (c->relnamespace != s->nsp)
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("sequence must be in same schema as table it is linked to")));
+	if (!paxos_ddl_may_take_sequence(sequence, s->owner, own_default))
+		paxos_refuse(
+			s->table, "owning such a sequence",
+			"It must be logged, owned and used by nothing else, and have no INCREMENT, CYCLE or "
+			"small MAXVALUE.");
+	ReleaseSysCache(tuple);
+	paxos_require_convertible(sequence, ERRCODE_FEATURE_NOT_SUPPORTED);
+
+	/* A dump has no default for a column that has lost NOT NULL. */
+	as_needed.attnotnull |= paxos_restoring() && default_comes_later(s, att);
+	if ((att->atthasdef && !OidIsValid(own_default)) ||
+		OidIsValid(paxos_nearest_sequence(s->table, column)) || !may_draw(s->table, &as_needed))
+		paxos_refuse(s->table, "a sequence of a column that cannot become serial",
+					 "The column must be of an integer type, and have no other default and no "
+					 "sequence yet.");
+}
+
+/*
+ * The other nodes create the column's sequence with default options.  Give them those of the local
+ * sequence that it is made from, its position and its privileges.
+ */
+static void
+append_options(PaxosAlter *s, const char *column, Oid sequence)
+{
+	FormData_pg_sequence options = paxos_sequence_options(sequence);
+	int64 next = paxos_sequence_next(sequence);
+	ListCell *lc;
+
+	appendStringInfo(&s->sql, "; %s",
+					 paxos_deparse_sequence_options(paxos_alter_qualified(s), column, sequence));
+	if (next != options.seqstart)
+		appendStringInfo(&s->sql, " WITH " INT64_FORMAT,
+						 paxos_ordered_or_to_be(sequence)
+							 ? Max(Min(next, options.seqmax), options.seqmin)
+							 : Min(next, options.seqmax - PAXOS_SEQUENCE_STEP));
+	foreach (lc, paxos_kept_sequence_privileges(sequence, column))
+		appendStringInfo(&s->sql, "; %s", (char *) lfirst(lc));
+}
+
+/* At the slot it is known by this form that the column's own sequence is meant. */
+static bool
+make_serial(PaxosAlter *s, const char *column, Oid sequence, bool recurse, CommandTag tag)
+{
+	char *name = quote_qualified_identifier(s->schema, paxos_relation_name(sequence));
+	Form_pg_attribute att = column_named(s->table, column);
+	char *alter = psprintf("ALTER TABLE %s%s ALTER COLUMN %s", recurse ? "" : "ONLY ",
+						   paxos_alter_qualified(s), quote_identifier(column));
+
+	/* A node takes the sequence only if nothing uses it. */
+	if (tag == CMDTAG_ALTER_SEQUENCE && att->atthasdef)
+		appendStringInfo(&s->sql, "%s DROP DEFAULT; ", alter);
+	appendStringInfo(&s->sql, "%s SET DEFAULT nextval(%s::pg_catalog.regclass)", alter,
+					 quote_literal_cstr(name));
+	s->op.flags |= PAXOS_DDL_AS_OWNER;
+
+	/* One of all nodes is the column's from then on (ddl/apply/alter.c). */
+	if (paxos_object_id(RelationRelationId, sequence) != 0)
+	{
+		paxos_object_need(&s->op, paxos_object_id(RelationRelationId, sequence));
+		s->op.flags |= PAXOS_DDL_REPLACE;
+	}
+	else if (!OidIsValid(paxos_consensus_owner(sequence)))
+	{
+		paxos_conversion_lock_grants(list_make1_oid(sequence));
+		append_options(s, column, sequence);
+		s->op.names_in = s->nsp;
+		paxos_ddl_ask_target_schemas(&s->op);
+	}
+	if (tag == CMDTAG_ALTER_SEQUENCE && default_comes_later(s, att))
+		appendStringInfo(&s->sql, "; %s DROP DEFAULT", alter);
+	return paxos_alter_send(s, tag);
+}
+
+static bool
+own_sequence(PaxosUtility *u, AlterSeqStmt *stmt, Oid table, Oid sequence, const char *column)
+{
+	PaxosAlter s;
+
+	if (!paxos_alter_begin(&s, u, table, table, "ALTER SEQUENCE OWNED BY a consensus table"))
+		return false;
+	paxos_ddl_check_owner(table);
+	if (list_length(stmt->options) != 1)
+		paxos_refuse(table, "OWNED BY together with other options", "Use a separate statement.");
+	check_may_own(&s, sequence, column);
+
+	/* The partitions get the default, too.  A command that listed them could have no statement about the sequence. */
+	if (is_partitioned_or_partition(table))
+	{
+		PaxosDdlOp tree = {0};
+
+		paxos_tree_add(&tree, table, true);
+		paxos_tree_check_owners(&tree, s.owner);
+	}
+	return make_serial(&s, column, sequence, is_partitioned_or_partition(table),
+					   CMDTAG_ALTER_SEQUENCE);
+}
+
+static bool
+names_other_schema(const FuncCall *call)
+{
+	int n = list_length(call->funcname);
+
+	return n > 1 && strcmp(strVal(list_nth(call->funcname, n - 2)), "pg_catalog") != 0;
+}
+
+Oid
+paxos_sequence_made_default(Oid table, const AlterTableCmd *cmd)
+{
+	Oid sequence = paxos_ddl_sequence_drawn_from(cmd->def);
+
+	return OidIsValid(sequence) && !names_other_schema(castNode(FuncCall, cmd->def)) &&
+				   sequence == paxos_nearest_sequence(table, cmd->name) &&
+				   owned_by_column(sequence, paxos_consensus_owner(sequence), cmd->name)
+			   ? sequence
+			   : InvalidOid;
+}
+
+bool
+paxos_sequence_set_default(PaxosAlter *s, const char *column, Oid sequence, bool recurse)
+{
+	ListCell *lc;
+
+	paxos_ddl_check_owner(s->table);
+	if (recurse && paxos_in_tree(s->table))
+	{
+		paxos_tree_add(&s->op, s->table, true);
+		paxos_tree_check_owners(&s->op, s->owner);
+	}
+	foreach (lc, recurse ? find_all_inheritors(s->table, NoLock, NULL) : list_make1_oid(s->table))
+	{
+		if (!may_draw(lfirst_oid(lc), column_named(lfirst_oid(lc), column)))
+			paxos_refuse(lfirst_oid(lc),
+						 "a default from a sequence for a column that is not a plain integer",
+						 "In a partitioned table it must also be NOT NULL.");
+	}
+	return make_serial(s, column, sequence, recurse, CMDTAG_ALTER_TABLE);
+}
+
+/* ------------------------------------------------------------------
+ * ALTER SEQUENCE
+ * ------------------------------------------------------------------
+ */
+
+/* '*ours': the sequence is of a consensus table, or is to be. */
+static bool
+attempt(PaxosUtility *u, void *arg)
+{
+	AlterSeqStmt *stmt = castNode(AlterSeqStmt, u->pstmt->utilityStmt);
+	bool *ours = arg;
+	List *owned_by = paxos_owned_by(stmt->options);
+	Oid table = paxos_owned_by_table(owned_by);
+	Oid sequence = RangeVarGetRelid(stmt->sequence, NoLock, true);
+	Oid owner = OidIsValid(sequence) ? paxos_consensus_owner(sequence) : InvalidOid;
+
+	*ours = true;
+	if (OidIsValid(owner) && get_rel_relkind(sequence) == RELKIND_SEQUENCE)
+		return alter_own_sequence(u, stmt, owner, sequence);
+	if (OidIsValid(table) && paxos_is_consensus_table(table) && OidIsValid(sequence))
+		return own_sequence(u, stmt, table, sequence, strVal(llast(owned_by)));
+	*ours = false;
+	return true;
+}
+
+bool
+paxos_sequence_statement(PaxosUtility *u)
+{
+	bool ours = false;
+
+	paxos_ddl_until_done(u, attempt, &ours);
+	return ours;
+}
+
+/* ------------------------------------------------------------------
+ * DROP SEQUENCE
+ * ------------------------------------------------------------------
+ */
+
+/* The first of the sequences named that belongs to a consensus table. */
+static Oid
+first_of_a_column(const DropStmt *stmt)
+{
+	ListCell *lc;
+
+	foreach (lc, stmt->objects)
+	{
+		Oid relid = RangeVarGetRelid(makeRangeVarFromNameList(lfirst(lc)), NoLock, true);
+
+		if (get_rel_relkind(relid) == RELKIND_SEQUENCE && OidIsValid(paxos_consensus_owner(relid)))
+			return relid;
+	}
+	return InvalidOid;
+}
+
+/* PostgreSQL checks privileges and dependencies, and says what CASCADE takes along. */
+static void
+try_drop(PaxosUtility *u, const ObjectAddress *sequence)
+{
+	PaxosUtility trial_u = *u;
+
+	trial_u.pstmt = copyObject(u->pstmt);
+	trial_u.read_only_tree = false;
+	PAXOS_TRIAL();
+	{
+		if (paxos_subject_missed(paxos_subject_try(&trial_u), sequence))
+			paxos_subject_report_missed(paxos_qualified_name(sequence->objectId));
+	}
+	PAXOS_END_TRIAL();
+}
+
+static bool
+attempt_drop(PaxosUtility *u, void *arg)
+{
+	DropStmt *stmt = castNode(DropStmt, u->pstmt->utilityStmt);
+	Oid sequence = first_of_a_column(stmt);
+	Oid table = OidIsValid(sequence) ? paxos_consensus_owner(sequence) : InvalidOid;
+	ObjectAddress address = {RelationRelationId, sequence, 0};
+	bool *ours = arg;
+	PaxosAlter s;
+
+	*ours = OidIsValid(table);
+	if (!*ours)
+		return true;
+	if (list_length(stmt->objects) > 1)
+		paxos_refuse(table, "dropping the sequence of a column together with others",
+					 "Drop them one by one.");
+	if (!paxos_alter_begin(&s, u, table, sequence, "DROP SEQUENCE of a consensus table"))
+		return false;
+	paxos_ddl_check_may_drop(sequence, OBJECT_SEQUENCE);
+
+	/* Other tables can use it, too.  The statement itself is about the first table. */
+	paxos_tree_add(&s.op, table, true);
+	paxos_tree_add_cascade(&s.op, list_make1(&address));
+	s.op.flags &= ~PAXOS_DDL_TREE;
+	try_drop(u, &address);
+	appendStringInfo(&s.sql, "DROP SEQUENCE %s%s",
+					 quote_identifier(paxos_ddl_column_of_sequence(sequence)),
+					 stmt->behavior == DROP_CASCADE ? " CASCADE" : "");
+	return paxos_alter_send(&s, CMDTAG_DROP_SEQUENCE);
+}
+
+bool
+paxos_sequence_drop_statement(PaxosUtility *u)
+{
+	bool ours = false;
+
+	if (castNode(DropStmt, u->pstmt->utilityStmt)->removeType == OBJECT_SEQUENCE)
+		paxos_ddl_until_done(u, attempt_drop, &ours);
+	return ours;
+}
+
+/* ------------------------------------------------------------------
+ * RENAME
+ * ------------------------------------------------------------------
+ */
+
+bool
+paxos_sequence_rename(PaxosUtility *u, const RenameStmt *stmt, Oid table, Oid sequence)
+{
+	PaxosAlter s;
+	char *column;
+
+	if (!paxos_alter_begin(&s, u, table, sequence, "RENAME on a consensus table"))
+		return false;
+	if (!PaxosOwnsRelation(sequence, GetUserId()))
+		aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_SEQUENCE, get_rel_name(sequence));
+	if (PaxosSchemaAclCheck(s.nsp, GetUserId(), ACL_CREATE) != ACLCHECK_OK)
+		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_SCHEMA, s.schema);
+	if (OidIsValid(get_relname_relid(stmt->newname, s.nsp)))
+		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_TABLE),
+						errmsg("relation \"%s\" already exists", stmt->newname)));
+	/* The command names the column, which stands for its identity if it has both. */
+	column = paxos_ddl_column_of_sequence(sequence);
+	if (paxos_is_former_serial(sequence))
+		paxos_refuse(table, "renaming a second sequence of an identity column", "Drop it instead.");
+	paxos_alter_ask_members(&s, s.nsp, list_make1(stmt->newname));
+	s.op.names_in = s.nsp;
+	appendStringInfo(&s.sql, "ALTER SEQUENCE %s RENAME TO %s", quote_identifier(column),
+					 quote_identifier(stmt->newname));
+	return paxos_alter_send(&s, CreateCommandTag((Node *) stmt));
+}
+
+/* ------------------------------------------------------------------
+ * COMMENT ON SEQUENCE
+ * ------------------------------------------------------------------
+ */
+
+static bool
+attempt_comment(PaxosUtility *u, void *arg)
+{
+	CommentStmt *stmt = castNode(CommentStmt, u->pstmt->utilityStmt);
+	Oid sequence =
+		RangeVarGetRelid(makeRangeVarFromNameList(castNode(List, stmt->object)), NoLock, true);
+	Oid table = get_rel_relkind(sequence) == RELKIND_SEQUENCE ? paxos_consensus_owner(sequence)
+															  : InvalidOid;
+	bool *ours = arg;
+	PaxosAlter s;
+
+	*ours = OidIsValid(table);
+	if (!*ours)
+		return true;
+	if (!paxos_alter_begin(&s, u, table, sequence, "COMMENT on a consensus table"))
+		return false;
+	if (!PaxosOwnsRelation(sequence, GetUserId()))
+		aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_SEQUENCE, get_rel_name(sequence));
+	s.op.kind = PAXOS_DDL_NOTE;
+	appendStringInfoString(&s.sql, paxos_deparse_sequence_comment(sequence, stmt->comment));
+	return paxos_alter_send(&s, CMDTAG_COMMENT);
+}
+
+bool
+paxos_sequence_comment_statement(PaxosUtility *u)
+{
+	bool ours = false;
+
+	paxos_ddl_until_done(u, attempt_comment, &ours);
+	return ours;
+}

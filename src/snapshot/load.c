@@ -1,0 +1,926 @@
+/*
+ * load.c
+ *	  Loading a snapshot: this node's consensus tables become those of another
+ *	  member at one slot (protocol.md § 8).
+ *
+ * Owns: the one local transaction in which everything changes.  Not its business: whom
+ * to ask, and what the other node says (snapshot/source.c); when
+ * (learner/learner.c calls it, when the slots it needs are truncated on every member
+ * that answers, or this is a new member).
+ *
+ * Tables are loaded beside the old ones, which are read on meanwhile: each is
+ * created in a schema of its own for loading, as the other node describes it, filled
+ * with COPY, and indexed.  Only then, with everything here, the old ones are locked
+ * - sessions in the way are ended, as for DDL - and dropped, and the new ones take
+ * their place.  paxos.kv and paxos.request, which belong to the extension and stay,
+ * get their rows in a new heap, which is swapped for the old one as CLUSTER does it.
+ * In the same transaction: paxos.tables, paxos.configuration up to the slot,
+ * paxos.replicated, and, under the acceptor lock taken last, truncated (and with its
+ * commit chosen) = the slot.  It is flushed before it is published, because from
+ * then on the acceptor acknowledges all slots up to there without storing them.
+ *
+ * Log entries at or below the slot stay behind and are swept away by
+ * acceptor/truncate.c; nobody reads them any more (paxos.fetch() refuses them: some
+ * were accepted and never chosen).
+ *
+ * The acceptor votes all the while; only the learner is busy here.  The source's
+ * ids, origins and request results are the cluster's; what is this node's own is
+ * kept: where its sequences stand.  Rows are frozen: a local transaction whose
+ * snapshot is older than the load sees the new rows of a table that it opens only
+ * afterwards (and not none at all, as after TRUNCATE).
+ *
+ * A witness takes what goes with the log alone: its tables go, and those of the extension
+ * are empty.
+ *
+ * An error or a crash leaves the old state; the next attempt begins with another
+ * member.
+ */
+#include "postgres.h"
+
+#include "access/multixact.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/dependency.h"
+#include "catalog/namespace.h"
+#include "catalog/pg_namespace.h"
+#include "catalog/pg_type.h"
+#include "commands/cluster.h"
+#include "executor/spi.h"
+#include "miscadmin.h"
+#include "parser/parser.h"
+#include "storage/lmgr.h"
+#include "utils/acl.h"
+#include "utils/builtins.h"
+#include "utils/guc.h"
+#include "utils/lsyscache.h"
+#include "utils/memutils.h"
+#include "utils/snapmgr.h"
+
+#include "acceptor/configuration.h"
+#include "acceptor/lock.h"
+#include "acceptor/node.h"
+#include "acceptor/node_row.h"
+#include "acceptor/transition.h"
+#include "base/error.h"
+#include "base/own_objects.h"
+#include "base/require.h"
+#include "base/settings.h"
+#include "base/shmem.h"
+#include "base/stand_aside.h"
+#include "convert/access_method.h"
+#include "convert/snapshot_log.h"
+#include "core/px_table.h"
+#include "ddl/apply/derived_key.h"
+#include "ddl/apply/foreign_key.h"
+#include "ddl/apply/inheritance.h"
+#include "ddl/apply/matview.h"
+#include "ddl/apply/names.h"
+#include "ddl/apply/origin_only.h"
+#include "ddl/apply/placeholder.h"
+#include "ddl/apply/statement.h"
+#include "ddl/bindings/binding.h"
+#include "ddl/bindings/impostor.h"
+#include "ddl/bindings/snapshot_calls.h"
+#include "ddl/catalog/object.h"
+#include "ddl/trial/scratch_name.h"
+#include "extensions/dependency.h"
+#include "privileges/snapshot.h"
+#include "replicated/database.h"
+#include "replicated/own_table.h"
+#include "replicated/watermark.h"
+#include "roles/apply.h"
+#include "roles/replicated.h"
+#include "sequences/apply.h"
+#include "sequences/follow.h"
+#include "sequences/snapshot.h"
+#include "session/yield.h"
+#include "snapshot/compare.h"
+#include "snapshot/functions.h"
+#include "snapshot/load.h"
+#include "snapshot/objects.h"
+#include "snapshot/progress.h"
+#include "snapshot/schemas.h"
+#include "snapshot/source.h"
+#include "snapshot/table.h"
+#include "tables/table.h"
+
+PG_FUNCTION_INFO_V1(paxos_resync);
+
+/*
+ * paxos_resync(): the learner loads a snapshot of another member, whatever this
+ * node has.  None that is in doubt itself gives one (snapshot/send.c), and
+ * the running digest comes along, so that the alarm ends when it was right.
+ */
+Datum
+paxos_resync(PG_FUNCTION_ARGS)
+{
+	paxos_require_member();
+	ereport(LOG,
+			(errmsg("paxos: the tables of this node are to be replaced, at the request of \"%s\"",
+					GetUserNameFromId(GetUserId(), false))));
+	paxos_snapshot_order();
+	PG_RETURN_VOID();
+}
+
+/* Schemas that exist only inside the transaction. */
+static char *
+loading_schema(int number)
+{
+	return psprintf("%s_%d", paxos_scratch_name("loading"), number);
+}
+
+/*
+ * ---- the local side ----
+ */
+
+static void
+run(const char *sql)
+{
+	if (SPI_connect() != SPI_OK_CONNECT)
+		elog(ERROR, "SPI_connect failed");
+	if (SPI_execute(sql, false, 0) < 0)
+		elog(ERROR, "could not execute \"%s\": %s", sql, SPI_result_code_string(SPI_result));
+	SPI_finish();
+	CommandCounterIncrement();
+	paxos_binding_check_noted();
+}
+
+/* DDL leaves much in the current memory context, and there can be thousands of tables. */
+#define IN_OWN_CONTEXT(statement)                                                               \
+	do                                                                                          \
+	{                                                                                           \
+		MemoryContext step = AllocSetContextCreate(CurrentMemoryContext, "paxos snapshot step", \
+												   ALLOCSET_DEFAULT_SIZES);                     \
+		MemoryContext outer = MemoryContextSwitchTo(step);                                      \
+		statement;                                                                              \
+		MemoryContextSwitchTo(outer);                                                           \
+		MemoryContextDelete(step);                                                              \
+	} while (0)
+
+static Node *
+parse(const char *sql)
+{
+	return linitial_node(RawStmt, raw_parser(sql, RAW_PARSE_DEFAULT))->stmt;
+}
+
+static void
+require_role(const char *role)
+{
+	if (!OidIsValid(get_role_oid(role, true)))
+		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_OBJECT),
+						errmsg("role \"%s\" does not exist on this node", role),
+						errhint("Create it as on the other nodes.")));
+}
+
+static void
+provide_schema(const PaxosSourcePart *part)
+{
+	if (!OidIsValid(get_namespace_oid(part->schema, true)))
+	{
+		require_role(part->schema_owner);
+		run(psprintf("CREATE SCHEMA %s AUTHORIZATION %s", quote_identifier(part->schema),
+					 quote_identifier(part->schema_owner)));
+	}
+	paxos_schema_hold(part->schema);
+	paxos_binding_check_schema(get_namespace_oid(part->schema, false), part->owner,
+							   part->schema_owner);
+}
+
+/* One schema for loading per schema, so that names meet in it only as they do there. */
+static void
+make_loading_schemas(List *parts)
+{
+	List *schemas = NIL;
+	ListCell *lc;
+
+	foreach (lc, parts)
+	{
+		PaxosSourcePart *part = lfirst(lc);
+		ListCell *other;
+		int n = 0;
+
+		if (part->definition == NULL)
+			continue;
+		require_role(part->owner);
+		provide_schema(part);
+		foreach (other, schemas)
+		{
+			if (strcmp(lfirst(other), part->schema) == 0)
+				break;
+			n++;
+		}
+		part->loading = n;
+		if (n < list_length(schemas))
+			continue;
+		schemas = lappend(schemas, part->schema);
+		run(psprintf("CREATE SCHEMA %s", loading_schema(n)));
+	}
+}
+
+/* A table as it is over there, beside the one that is here. */
+static void
+load_table(PaxosSourcePart *part, PaxosSnapshotSequences *sequences)
+{
+	char *schema = loading_schema(part->loading);
+	List *described = NIL;
+	MemoryContext old;
+	ListCell *lc;
+
+	part->relid = paxos_ddl_create_in(schema, part->definition);
+	old = MemoryContextSwitchTo(sequences->cxt);
+	part->suspended = paxos_origin_only_suspend(part->relid);
+	MemoryContextSwitchTo(old);
+	paxos_source_copy_rows(part->relid, part, true);
+	paxos_origin_only_resume(part->suspended);
+	foreach (lc, part->indexes)
+	{
+		Node *stmt = parse(lfirst(lc));
+
+		if (IsA(stmt, CreateSeqStmt))
+			described = lappend(described, stmt);
+		else
+			paxos_ddl_run_in(schema, lfirst(lc));
+	}
+	paxos_sequences_load(sequences, part->table_id, part->relid, described);
+	run(psprintf("ALTER TABLE %s OWNER TO %s", quote_qualified_identifier(schema, part->name),
+				 quote_identifier(part->owner)));
+}
+
+/* What is a witness to have?  Nothing that is defined, and of the extension's tables no rows. */
+static List *
+parts_of_witness(List *parts)
+{
+	List *few = NIL;
+	ListCell *lc;
+
+	foreach (lc, parts)
+	{
+		if (((PaxosSourcePart *) lfirst(lc))->definition == NULL)
+			few = lappend(few, lfirst(lc));
+	}
+	return few;
+}
+
+static void
+state_of_witness(PaxosSourceState *state)
+{
+	state->digest = psprintf("%d", PAXOS_DIGEST_OF_WITNESS);
+	state->requests = state->request_bytes = state->window_from = state->window_used = "0";
+}
+
+static void
+store_state(const PaxosSourceState *state)
+{
+	PaxosOwnColumn columns[] = {{"applied", psprintf(UINT64_FORMAT, state->applied)},
+								{"digest", state->digest},
+								{"log_time_us", state->log_time_us},
+								{"origins", state->origins},
+								{"requests", state->requests},
+								{"request_bytes", state->request_bytes},
+								{"configuration", state->configuration},
+								{"window_from", state->window_from},
+								{"window_used", state->window_used},
+								{0}};
+
+	paxos_own_row_update("replicated", columns);
+}
+
+/* Rows for a table that stays, in a heap that will take its place. */
+static void
+load_heap(PaxosSourcePart *part)
+{
+	Oid relid = part->table_id != 0
+					? paxos_table_relid(part->table_id)
+					: get_relname_relid(part->name, get_namespace_oid(part->schema, false));
+	Relation rel;
+	Oid am;
+	Oid tablespace;
+	char persistence;
+
+	if (!OidIsValid(relid))
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("table %s.%s is missing on this node", part->schema, part->name),
+						errhint("Execute ALTER EXTENSION paxos_ext UPDATE here, too.")));
+	rel = table_open(relid, AccessShareLock);
+	am = rel->rd_rel->relam;
+	tablespace = rel->rd_rel->reltablespace;
+	persistence = rel->rd_rel->relpersistence;
+	table_close(rel, NoLock);
+	part->relid = make_new_heap(relid, tablespace, am, persistence, AccessShareLock);
+	CommandCounterIncrement();
+	if (!paxos_witness)
+		paxos_source_copy_rows(part->relid, part, true);
+}
+
+static void
+swap_heap(PaxosSourcePart *part)
+{
+	Oid relid = get_relname_relid(part->name, get_namespace_oid(part->schema, false));
+
+	(void) paxos_lock_for_apply(relid, AccessExclusiveLock);
+	LockRelationOid(part->relid, AccessExclusiveLock);
+	finish_heap_swap(relid, part->relid, false, false, false, true, RecentXmin,
+					 ReadNextMultiXactId(), get_rel_persistence(relid));
+	CommandCounterIncrement();
+}
+
+/* The consensus tables of before, but for the extension's own, go. */
+static void
+drop_old_tables(PaxosSnapshotSequences *sequences)
+{
+	MemoryContext old = CurrentMemoryContext;
+	int64 *ids;
+	Oid *relids;
+	uint64 n;
+
+	if (SPI_connect() != SPI_OK_CONNECT)
+		elog(ERROR, "SPI_connect failed");
+	if (SPI_execute(psprintf("SELECT table_id, relid::oid FROM paxos.tables WHERE table_id > %d "
+							 "ORDER BY table_id",
+							 PAXOS_LAST_OWN_TABLE_ID),
+					false, 0) != SPI_OK_SELECT)
+		elog(ERROR, "could not read %s.tables", PAXOS_SCHEMA);
+	n = SPI_processed;
+	ids = MemoryContextAlloc(old, sizeof(int64) * Max(n, 1));
+	relids = MemoryContextAlloc(old, sizeof(Oid) * Max(n, 1));
+	for (uint64 i = 0; i < n; i++)
+	{
+		bool isnull;
+
+		ids[i] =
+			DatumGetInt64(SPI_getbinval(SPI_tuptable->vals[i], SPI_tuptable->tupdesc, 1, &isnull));
+		relids[i] = DatumGetObjectId(
+			SPI_getbinval(SPI_tuptable->vals[i], SPI_tuptable->tupdesc, 2, &isnull));
+	}
+	SPI_finish();
+
+	/* All of them first: with a table go its children, and the foreign keys of others to it. */
+	for (uint64 i = 0; i < n; i++)
+	{
+		if (paxos_lock_for_apply(relids[i], AccessExclusiveLock))
+			paxos_sequences_remember(sequences, ids[i], relids[i]);
+	}
+	for (uint64 i = 0; i < n; i++)
+	{
+		if (paxos_lock_for_apply(relids[i], AccessExclusiveLock))
+			IN_OWN_CONTEXT(paxos_ddl_replace_table(ids[i], relids[i]));
+		else
+			run(psprintf("DELETE FROM paxos.tables WHERE table_id = " INT64_FORMAT, ids[i]));
+	}
+}
+
+/*
+ * The privileges become those on the source.  A new table may have got some from ALTER DEFAULT
+ * PRIVILEGES of this node, and the extension's own tables have kept their old ones.
+ */
+static void
+grant_all(const PaxosSourcePart *part)
+{
+	Oid relid;
+
+	if (part->table_id == 0)
+		return;
+	relid = paxos_table_relid(part->table_id);
+	paxos_snapshot_revoke(relid);
+	paxos_snapshot_grant(part->grants, relid);
+}
+
+static bool
+is_clause(const Node *stmt, AlterTableType type)
+{
+	return IsA(stmt, AlterTableStmt) &&
+		   linitial_node(AlterTableCmd, ((AlterTableStmt *) stmt)->cmds)->subtype == type;
+}
+
+/*
+ * What follows a table begins with the statements that attach partitions and add keys.  A view can
+ * depend on those, whereas the others can depend on a function that refers to tables.
+ */
+static void
+run_keys(PaxosSourcePart *part)
+{
+	while (part->afterwards != NIL)
+	{
+		Node *stmt = parse(linitial(part->afterwards));
+
+		if (paxos_adds_foreign_key(stmt) ||
+			(!IsA(stmt, IndexStmt) && !is_clause(stmt, AT_AttachPartition) &&
+			 !is_clause(stmt, AT_AddConstraint)))
+			break;
+		run(linitial(part->afterwards));
+		part->afterwards = list_delete_first(part->afterwards);
+	}
+}
+
+/* When all tables have their keys and partitions. */
+static void
+run_foreign_keys(PaxosSourcePart *part)
+{
+	ListCell *lc;
+
+	foreach (lc, part->afterwards)
+	{
+		if (paxos_fkey_restore(parse(lfirst(lc)), lfirst(lc)))
+			part->afterwards = foreach_delete_current (part->afterwards, lc);
+	}
+}
+
+/* Before views and policies, which can convert a child's row to the type of its parent. */
+static void
+link_parents(PaxosSourcePart *part)
+{
+	ListCell *lc;
+
+	foreach (lc, part->afterwards)
+	{
+		Node *stmt = parse(lfirst(lc));
+
+		if (!paxos_links_parents(stmt))
+			continue;
+		paxos_link_parents((AlterTableStmt *) stmt);
+		part->afterwards = foreach_delete_current (part->afterwards, lc);
+	}
+}
+
+/* The function of a trigger can be in a local schema. */
+static void
+provide_function_schemas(const PaxosSourcePart *part)
+{
+	ListCell *lc;
+
+	foreach (lc, part->afterwards)
+	{
+		CreateTrigStmt *stmt = (CreateTrigStmt *) parse(lfirst(lc));
+
+		if (IsA(stmt, CreateTrigStmt) && list_length(stmt->funcname) == 2)
+			paxos_schema_provide(strVal(linitial(stmt->funcname)));
+	}
+}
+
+/* Returns those that are hidden. */
+static List *
+provide_trigger_functions(const List *parts)
+{
+	List *triggers = NIL;
+	List *hidden = NIL;
+	bool copied = false;
+	ListCell *lp;
+	ListCell *lc;
+
+	foreach (lp, parts)
+	{
+		PaxosSourcePart *part = lfirst(lp);
+
+		foreach (lc, part->afterwards)
+		{
+			Node *stmt = parse(lfirst(lc));
+
+			if (IsA(stmt, CreateTrigStmt))
+				triggers = lappend(triggers, stmt);
+			if (!paxos_copies_trigger_function(stmt))
+				continue;
+			run(lfirst(lc));
+			part->afterwards = foreach_delete_current (part->afterwards, lc);
+			copied = true;
+		}
+	}
+	foreach (lc, copied ? triggers : NIL)
+		hidden = paxos_trigger_function_hide(hidden, lfirst(lc));
+	return hidden;
+}
+
+static void
+run_afterwards(Oid relid, Node *stmt, const char *sql, const List *hidden)
+{
+	paxos_placeholders_for(stmt);
+	paxos_derived_keys_give_way(stmt);
+	if (IsA(stmt, CreateTableAsStmt))
+	{
+		paxos_matview_set_query(relid, stmt, sql);
+		paxos_binding_check_noted();
+	}
+	else if (IsA(stmt, CreateTrigStmt) &&
+			 paxos_trigger_function_redirect(hidden, (CreateTrigStmt *) stmt))
+		paxos_ddl_run_statement(stmt, sql);
+	else if (!paxos_sequence_apply(stmt, relid))
+		run(sql);
+}
+
+/* Either the comments, or all else. */
+static void
+run_remaining(const PaxosSourcePart *part, bool comments, const List *hidden)
+{
+	ListCell *lc;
+
+	foreach (lc, part->afterwards)
+	{
+		Node *stmt = parse(lfirst(lc));
+
+		if (IsA(stmt, CommentStmt) == comments)
+			run_afterwards(part->relid, stmt, lfirst(lc), hidden);
+	}
+}
+
+static void
+rename_type(Oid type, const char *name, Oid nsp)
+{
+	RenameTypeInternal(type, name, nsp);
+	CommandCounterIncrement();
+}
+
+/*
+ * The names of array types are generated, and give way to other names when a table is created.  SET SCHEMA fails
+ * instead.  So the table's own moves under a name that collides with nothing.  Each has another, because the
+ * catalog's unique index would visit all former holders of a name.
+ */
+static void
+take_place(PaxosSourcePart *part)
+{
+	char *loading = loading_schema(part->loading);
+	Oid nsp = get_namespace_oid(part->schema, false);
+	Oid array = get_array_type(get_rel_type_id(part->relid));
+
+	paxos_becoming_clear_names(part->relid, nsp, part->owner);
+	paxos_array_type_give_way(part->name, nsp);
+	rename_type(array, paxos_scratch_name(psprintf("%u", array)), get_rel_namespace(part->relid));
+	run(psprintf("ALTER TABLE %s SET SCHEMA %s", quote_qualified_identifier(loading, part->name),
+				 quote_identifier(part->schema)));
+	paxos_array_type_rename(array, part->name, nsp);
+	paxos_array_types_leave_functions();
+	paxos_ddl_adopt_table(part->table_id, part->relid, part->altered);
+}
+
+static int
+begin_settings(void)
+{
+	static const char *const settings[][2] = {{"search_path", PAXOS_SAFE_SEARCH_PATH},
+											  {"check_function_bodies", "off"},
+											  {"default_tablespace", ""},
+											  {"lock_timeout", "1s"},
+											  {"session_replication_role", "replica"}};
+	int nest_level = NewGUCNestLevel();
+
+	for (int i = 0; i < lengthof(settings); i++)
+		(void) set_config_option(settings[i][0], settings[i][1], PGC_SUSET, PGC_S_SESSION,
+								 GUC_ACTION_SAVE, true, ERROR, false);
+	return nest_level;
+}
+
+/* Is it one of our tables that get all their rows from the other node? */
+static bool
+is_replaced(const char *name)
+{
+	static const char *const names[] = {"request",  "window", "set_part",
+										"recorded", "change", "sequence_range"};
+
+	for (int i = 0; i < lengthof(names); i++)
+	{
+		if (strcmp(name, names[i]) == 0)
+			return true;
+	}
+	return false;
+}
+
+static bool
+comes(const List *parts, int64 table_id)
+{
+	ListCell *lc;
+
+	foreach (lc, parts)
+	{
+		if (((PaxosSourcePart *) lfirst(lc))->table_id == table_id)
+			return true;
+	}
+	return false;
+}
+
+/* They come with the row of a replicated database, in the place of grants.  NULL if there is none. */
+static const char *
+roles_of(const List *parts)
+{
+	ListCell *lc;
+
+	foreach (lc, parts)
+	{
+		const PaxosSourcePart *part = lfirst(lc);
+
+		if (part->table_id == 0 && strcmp(part->name, PAXOS_DATABASE_TABLE) == 0 &&
+			part->grants != NIL)
+			return linitial(part->grants);
+	}
+	return NULL;
+}
+
+/*
+ * What follows when all tables are in their places.  'schemas' is the number of loading schemas.  The domains among
+ * 'suspended' get their constraints back once the partitions are attached: ALTER DOMAIN checks neither bounds nor the
+ * expressions of a partition key.
+ */
+static void
+finish_loading(List *parts, List *objects, List *suspended, PaxosSnapshotSequences *sequences,
+			   int schemas)
+{
+	List *hidden;
+	ListCell *lc;
+
+	paxos_sequences_finish(sequences);
+	foreach (lc, parts)
+		run_keys(lfirst(lc));
+	paxos_objects_resume_checks(suspended);
+	foreach (lc, parts)
+		IN_OWN_CONTEXT(run_foreign_keys(lfirst(lc)));
+	foreach (lc, parts)
+		link_parents(lfirst(lc));
+	paxos_objects_load(objects, true);
+	foreach (lc, parts)
+		provide_function_schemas(lfirst(lc));
+	hidden = provide_trigger_functions(parts);
+	/* A comment can be on a constraint that a partition gets from a later table. */
+	foreach (lc, parts)
+		IN_OWN_CONTEXT(run_remaining(lfirst(lc), false, hidden));
+	paxos_trigger_functions_show(hidden);
+	foreach (lc, parts)
+		IN_OWN_CONTEXT(run_remaining(lfirst(lc), true, NIL));
+	/* Version 1.1 can have left a sequence behind the rows. */
+	foreach (lc, parts)
+	{
+		PaxosSourcePart *part = lfirst(lc);
+
+		if (part->definition == NULL)
+			continue;
+		IN_OWN_CONTEXT(paxos_follow_table(part->relid));
+		paxos_origin_only_finish(part->suspended);
+	}
+	for (int i = 0; i < schemas; i++)
+		run(psprintf("DROP SCHEMA %s", loading_schema(i)));
+	paxos_objects_end_load(objects);
+	paxos_extension_dependencies_remove();
+}
+
+void
+paxos_snapshot_add(px_slot slot)
+{
+	MemoryContext cxt = CurrentMemoryContext;
+	PaxosSnapshotSequences sequences = {cxt};
+	uint64 bytes_expected;
+	List *parts = paxos_source_parts(&bytes_expected);
+	List *objects = paxos_source_objects();
+	char *calls = paxos_snapshot_log_calls();
+	int nest_level = begin_settings();
+	List *all_objects = list_concat(paxos_deparse_all_objects(), objects);
+	int schemas = 0;
+	ListCell *lc;
+
+	foreach (lc, objects)
+	{
+		PaxosObjectPart *object = lfirst(lc);
+
+		object->id = px_number_at(object->id, slot);
+	}
+	paxos_objects_load_schemas(objects, NIL);
+	make_loading_schemas(parts);
+	paxos_objects_load(objects, false);
+	paxos_objects_suspend_checks(all_objects);
+	foreach (lc, parts)
+	{
+		PaxosSourcePart *part = lfirst(lc);
+
+		part->table_id = px_number_at(part->table_id, slot);
+		schemas = Max(schemas, part->loading + 1);
+		IN_OWN_CONTEXT(load_table(part, &sequences));
+	}
+	foreach (lc, parts)
+	{
+		IN_OWN_CONTEXT(take_place(lfirst(lc)));
+		IN_OWN_CONTEXT(grant_all(lfirst(lc)));
+	}
+	finish_loading(parts, objects, all_objects, &sequences, schemas);
+	run(paxos_calls_check_statement(calls, PaxosTableId(slot, 0)));
+	AtEOXact_GUC(true, nest_level);
+}
+
+/* Everything, in one transaction. */
+static void
+load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
+{
+	uint64 bytes_expected;
+	List *parts;
+	List *objects;
+	List *dropped_roles;
+	List *schemas_aside = NIL;
+	PaxosSnapshotSequences sequences = {cxt};
+	bool early;
+	ListCell *lc;
+	MemoryContext part_cxt;
+	int schemas = 0;
+	int nest_level;
+
+	SetCurrentStatementStartTimestamp();
+	StartTransactionCommand();
+	MemoryContextSwitchTo(cxt);
+	parts = paxos_source_parts(&bytes_expected);
+	objects = paxos_source_objects();
+	if (paxos_witness)
+	{
+		parts = parts_of_witness(parts);
+		objects = NIL;
+		state_of_witness(state);
+	}
+	paxos_progress_copying(from->node, state->applied, list_length(parts), bytes_expected);
+	ereport(LOG, (errmsg("paxos learner: loading a snapshot of slot " UINT64_FORMAT " from node %s",
+						 state->applied, from->name)));
+
+	PushActiveSnapshot(GetTransactionSnapshot());
+	paxos_applying = true;
+	pg_atomic_write_u32(&paxos_shared->loading_pid, MyProcPid);
+	nest_level = begin_settings();
+
+	/* The definitions of a replicated database use no local cast. */
+	if (roles_of(parts) != NULL)
+	{
+		paxos_binding_expect_casts("");
+		paxos_impostors_begin(NULL);
+	}
+	paxos_compare_names(objects);
+	paxos_extension_dependencies_remove();
+	paxos_objects_begin_load();
+	dropped_roles = paxos_roles_restore(roles_of(parts), paxos_node_applied() == 0);
+	paxos_objects_check_schemas(objects);
+
+	/* A type is another there, or needs the name of a table: the tables go first, and cannot be read meanwhile. */
+	early = paxos_objects_differ(objects);
+	if (early)
+	{
+		paxos_matviews_to_tables();
+		(void) paxos_objects_drop(objects, true);
+		drop_old_tables(&sequences);
+		schemas_aside = paxos_objects_drop(objects, false);
+	}
+	paxos_objects_load_schemas(objects, schemas_aside);
+	make_loading_schemas(parts);
+	paxos_objects_load(objects, false);
+	paxos_objects_suspend_checks(objects);
+
+	/* they come with the others if there is anything in them */
+	if (OidIsValid(paxos_internal_relid("recorded")))
+		run("DELETE FROM paxos.recorded");
+	if (!comes(parts, PAXOS_SUBSCRIPTION_TABLE_ID))
+		paxos_own_table_clear("subscription");
+	if (!comes(parts, PAXOS_KV_VERSION_TABLE_ID))
+		paxos_own_table_clear("kv_version");
+	paxos_database_clear();
+
+	part_cxt = AllocSetContextCreate(cxt, "paxos snapshot part", ALLOCSET_DEFAULT_SIZES);
+	foreach (lc, parts)
+	{
+		PaxosSourcePart *part = lfirst(lc);
+
+		MemoryContextSwitchTo(part_cxt);
+		if (part->definition != NULL)
+		{
+			load_table(part, &sequences);
+			schemas = Max(schemas, part->loading + 1);
+		}
+		else if (PaxosTableIsOwn(part->table_id) || is_replaced(part->name))
+			load_heap(part);
+		else if (strcmp(part->name, PAXOS_DATABASE_TABLE) == 0)
+			paxos_source_copy_rows(paxos_database_table(), part, false);
+		else if (strcmp(part->name, "configuration") == 0)
+		{
+			run(psprintf("DELETE FROM paxos.configuration WHERE slot <= " UINT64_FORMAT,
+						 state->applied));
+			paxos_source_copy_rows(paxos_internal_relid("configuration"), part, false);
+
+			/* applied there, so chosen, whether or not that was recorded there yet */
+			run(psprintf("UPDATE paxos.configuration SET recorded = true"
+						 " WHERE NOT recorded AND slot <= " UINT64_FORMAT,
+						 state->applied));
+		}
+		else
+			ereport(ERROR,
+					(errcode(ERRCODE_PROTOCOL_VIOLATION),
+					 errmsg("the snapshot has a part \"%s\" that is unknown here", part->name)));
+		MemoryContextSwitchTo(cxt);
+		MemoryContextReset(part_cxt);
+		paxos_progress_adds(1, 0, 0);
+	}
+	paxos_source_close(); /* which ends the transaction over there */
+
+	paxos_progress_is(PAXOS_SNAPSHOT_FINISHING, "");
+	if (!early)
+	{
+		paxos_matviews_to_tables();
+		(void) paxos_objects_drop(objects, true);
+		drop_old_tables(&sequences);
+	}
+	foreach (lc, parts)
+	{
+		PaxosSourcePart *part = lfirst(lc);
+
+		if (part->definition != NULL)
+			IN_OWN_CONTEXT(take_place(part));
+		else if (OidIsValid(part->relid))
+			swap_heap(part);
+		if (PaxosTableIsOwn(part->table_id))
+			run(psprintf("UPDATE paxos.tables SET altered = " INT64_FORMAT
+						 " WHERE table_id = " INT64_FORMAT,
+						 part->altered, part->table_id));
+		IN_OWN_CONTEXT(grant_all(part));
+	}
+	finish_loading(parts, objects, objects, &sequences, schemas);
+	paxos_impostors_end();
+	paxos_roles_drop(dropped_roles);
+	store_state(state);
+	PopActiveSnapshot();
+
+	paxos_acceptor_lock_acquire();
+	PushActiveSnapshot(GetLatestSnapshot());
+	paxos_acceptor_stage_cut(state->applied);
+	PopActiveSnapshot();
+	AtEOXact_GUC(true, nest_level);
+	paxos_commit_locally();
+	CommitTransactionCommand();
+	paxos_applying = false;
+	pg_atomic_write_u32(&paxos_shared->loading_pid, 0);
+	MemoryContextSwitchTo(cxt);
+}
+
+/*
+ * ---- what the learner calls ----
+ */
+
+void
+paxos_snapshot_failed(const char *why)
+{
+	paxos_source_close();
+	paxos_progress_is(PAXOS_SNAPSHOT_FAILED, why);
+}
+
+void
+paxos_snapshot_order(void)
+{
+	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
+	paxos_shared->snapshot_ordered = true;
+	LWLockRelease(paxos_learner_lock);
+	paxos_wake_learner();
+}
+
+bool
+paxos_snapshot_needed(void)
+{
+	PaxosNodeRow row;
+
+	return paxos_node_applied() == 0 && paxos_node_row_read(&row) &&
+		   !paxos_configuration_has_founder(row.node_id);
+}
+
+px_slot
+paxos_snapshot_load(px_slot at_least)
+{
+	MemoryContext old = CurrentMemoryContext;
+	MemoryContext cxt =
+		AllocSetContextCreate(TopMemoryContext, "paxos snapshot", ALLOCSET_DEFAULT_SIZES);
+	List *members;
+	ListCell *lc;
+	volatile px_slot loaded = 0;
+
+	paxos_progress_begins();
+	PG_TRY();
+	{
+		members = paxos_source_members(cxt);
+		foreach (lc, members)
+		{
+			PaxosMember *member = lfirst(lc);
+			PaxosSourceState *state;
+
+			CHECK_FOR_INTERRUPTS();
+			state = paxos_source_open(member);
+			if (state == NULL)
+				continue;
+			if (state->applied < at_least)
+			{
+				paxos_source_close();
+				continue;
+			}
+			load(member, state, cxt);
+			loaded = state->applied;
+			break;
+		}
+	}
+	PG_FINALLY();
+	{
+		paxos_source_drop_piece();
+		MemoryContextSwitchTo(old);
+		MemoryContextDelete(cxt);
+	}
+	PG_END_TRY();
+
+	if (loaded != 0)
+	{
+		paxos_progress_is(PAXOS_SNAPSHOT_LOADED, "");
+		ereport(LOG, (errmsg("paxos learner: loaded a snapshot of slot " UINT64_FORMAT
+							 ": " UINT64_FORMAT " rows, " UINT64_FORMAT " bytes",
+							 loaded, paxos_shared->snapshot.rows, paxos_shared->snapshot.bytes)));
+	}
+	return loaded;
+}

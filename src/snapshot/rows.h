@@ -1,0 +1,43 @@
+/*
+ * rows.h
+ *	  The rows of a snapshot, on the node that gives it.
+ */
+#ifndef PAXOS_SNAPSHOT_ROWS_H
+#define PAXOS_SNAPSHOT_ROWS_H
+
+#include "utils/resowner.h"
+#include "utils/snapshot.h"
+
+#include "core/px_base.h"
+
+/* What is read of one table. */
+typedef struct PaxosRowsSpec
+{
+	Oid relid;
+	Snapshot snapshot;
+	bool may_use_text; /* snapshot/text.c */
+	bool has_limit;    /* the first column is a slot, */
+	px_slot limit;     /* and rows above this one are left out */
+} PaxosRowsSpec;
+
+typedef struct PaxosRows PaxosRows;
+
+/* The caller has locked the table.  The reader lasts until paxos_rows_end(). */
+extern PaxosRows *paxos_rows_open(PaxosRowsSpec spec);
+
+/* The next piece, in the current memory context, and its number of rows.  NULL after the last. */
+extern bytea *paxos_rows_next(PaxosRows *rows, int64 *count);
+
+/* Locks each table under this owner, and releases it when it has been read. */
+extern void paxos_rows_hold_tables(ResourceOwner owner);
+
+/* The table is to be spooled.  Returns false if it is not held. */
+extern bool paxos_rows_want(Oid relid);
+
+/* Spools one more piece of each such table, or else prepares the next piece.  Returns false if there was nothing to do. */
+extern bool paxos_rows_work(void);
+
+/* Ends all readers.  An abort releases their resources by itself. */
+extern void paxos_rows_end(bool aborted);
+
+#endif /* PAXOS_SNAPSHOT_ROWS_H */

@@ -1,0 +1,11 @@
+/*
+ * await_lockers.h
+ *	  Waiting for the transactions that use a table, on all nodes (table_locks/await_lockers.c).
+ */
+#ifndef PAXOS_TABLE_LOCKS_AWAIT_LOCKERS_H
+#define PAXOS_TABLE_LOCKS_AWAIT_LOCKERS_H
+
+/* Returns when those that have it locked now have ended.  lock_timeout applies. */
+extern void paxos_await_lockers(int64 table_id);
+
+#endif /* PAXOS_TABLE_LOCKS_AWAIT_LOCKERS_H */

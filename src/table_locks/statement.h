@@ -1,0 +1,17 @@
+/*
+ * statement.h
+ *	  LOCK TABLE, TRUNCATE and maintenance commands on all nodes (table_locks/statement.c).
+ */
+#ifndef PAXOS_TABLE_LOCKS_STATEMENT_H
+#define PAXOS_TABLE_LOCKS_STATEMENT_H
+
+#include "nodes/parsenodes.h"
+
+/* All are called before PostgreSQL executes the statement, and do nothing with paxos.table_locks = local. */
+extern void paxos_lock_for_lock_table(const LockStmt *stmt, bool top_level);
+extern void paxos_lock_for_truncate(const TruncateStmt *stmt);
+
+/* For VACUUM FULL, CLUSTER and REINDEX of one table or index.  Other statements are ignored. */
+extern void paxos_lock_for_maintenance(const Node *stmt, bool top_level);
+
+#endif /* PAXOS_TABLE_LOCKS_STATEMENT_H */

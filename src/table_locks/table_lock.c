@@ -1,0 +1,596 @@
+/*
+ * table_lock.c
+ *	  Table locks on all nodes, for paxos.table_locks = cluster.
+ *
+ * Readers and writers lock a table on their own node only.  A statement that needs SHARE UPDATE
+ * EXCLUSIVE or more takes that lock on every node, and so meets them wherever they are:
+ *
+ *	1. It takes the table's arbiter lock on the first node that responds.  Only such statements take
+ *	   that lock.  Without it, two of them could each win on some nodes, and deadlock.
+ *	2. It requests the table lock on all nodes at once, so that later sessions queue behind it
+ *	   everywhere.  On the other nodes a proxy holds the lock (table_locks/proxy.c).
+ *	3. It waits until this node has applied what the former holders have committed.
+ *
+ * Until then the learners keep working on the table (table_locks/bypass.c).  When the transaction
+ * ends, each proxy releases its locks as soon as its node has applied the result.
+ *
+ * An object that is no table has no readers or writers to meet, so its lock is taken at the arbiter
+ * alone (table_locks/object_lock.c).
+ *
+ * These locks only make transactions wait.  Certification does not rely on them, so a node that is
+ * unfit or does not respond is left out, and a lock that is lost costs a 40001 at worst.
+ *
+ * State: the locks of the current transaction.  VACUUM keeps one through all its transactions.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "access/xlog.h"
+#include "catalog/dependency.h"
+#include "storage/latch.h"
+#include "storage/lmgr.h"
+#include "storage/proc.h"
+#include "utils/inval.h"
+#include "utils/lsyscache.h"
+#include "utils/memutils.h"
+#include "utils/resowner.h"
+
+#include "base/compat.h"
+#include "base/require.h"
+#include "base/settings.h"
+#include "base/shmem.h"
+#include "ddl/catalog/name_parts.h"
+#include "ddl/catalog/object.h"
+#include "session/command_lock.h"
+#include "session/fitness.h"
+#include "session/wait.h"
+#include "table_locks/bypass.h"
+#include "table_locks/ddl_locks.h"
+#include "table_locks/proxy_link.h"
+#include "table_locks/table_lock.h"
+#include "tables/privileges.h"
+#include "tables/table.h"
+
+/* Lets the request for which this one has stepped back reach the arbiter. */
+#define REQUEUE_PAUSE_MS 10
+
+/*
+ * Two transactions that have both used a table, and both want to lock it, would requeue for ever, by turns.  The one
+ * that came first may do so once more, so that the second fails, as in PostgreSQL.
+ */
+#define MAX_REQUEUES_OF_UPGRADE 2
+
+typedef struct TableLock
+{
+	int64 id;  /* of an object lock: its key */
+	Oid relid; /* of an object lock: InvalidOid */
+	LOCKMODE mode;
+	LOCKMODE arbiter_mode;
+	LOCKMODE mode_elsewhere; /* on the other nodes */
+	bool nowait;
+	AttrNumber sequence_of; /* if not 0, relid is the sequence of this column of table 'id' */
+	bool granted;
+	bool shared; /* the learner may have got the table since */
+	uint64 first_request;
+	SubTransactionId subtransaction;
+} TableLock;
+
+static List *table_locks = NIL; /* in TopMemoryContext, oldest first */
+static uint64 last_request = 0;
+
+/* While it is set, the locks outlast commits. */
+static Oid kept_table = InvalidOid;
+
+bool
+paxos_locks_tables_everywhere(void)
+{
+	return paxos_table_locks == PAXOS_LOCKS_CLUSTER && paxos_shared != NULL && !paxos_witness &&
+		   !RecoveryInProgress() && paxos_member_here();
+}
+
+bool
+paxos_holds_locks_everywhere(void)
+{
+	return table_locks != NIL;
+}
+
+/* ------------------------------------------------------------------
+ * Releasing
+ * ------------------------------------------------------------------
+ */
+
+/* PostgreSQL releases the locks on this node. */
+static void
+release_from(SubTransactionId subtransaction)
+{
+	uint64 first = 0;
+	bool used = false;
+
+	while (table_locks != NIL &&
+		   ((TableLock *) llast(table_locks))->subtransaction >= subtransaction)
+	{
+		TableLock *lock = llast(table_locks);
+
+		first = lock->first_request;
+		used |= lock->granted;
+		table_locks = list_delete_last(table_locks);
+		pfree(lock);
+	}
+	if (first != 0)
+		paxos_link_release(first, used);
+}
+
+static void
+at_subtransaction_end(SubXactEvent event, SubTransactionId id, SubTransactionId parent, void *arg)
+{
+	if (event == SUBXACT_EVENT_ABORT_SUB)
+		release_from(id);
+}
+
+static void
+hold_in_session(Oid relid, bool hold)
+{
+	LOCKTAG tags[2];
+
+	SET_LOCKTAG_RELATION(tags[0], MyDatabaseId, relid);
+	PaxosSetCommandLockTag(tags[1], relid);
+	for (int i = 0; i < lengthof(tags); i++)
+	{
+		if (hold)
+			(void) LockAcquire(&tags[i], AccessExclusiveLock, true, false);
+		else
+			(void) LockRelease(&tags[i], AccessExclusiveLock, true);
+	}
+}
+
+/* Transaction callbacks are too early: the session would wait for its proxies during its turn. */
+static void
+at_resource_release(ResourceReleasePhase phase, bool commit, bool top_level, void *arg)
+{
+	if (phase != RESOURCE_RELEASE_AFTER_LOCKS || !top_level || (commit && OidIsValid(kept_table)))
+		return;
+	kept_table = InvalidOid; /* an abort releases session-level locks, too */
+	release_from(TopSubTransactionId);
+	paxos_link_end_transaction();
+}
+
+/* ------------------------------------------------------------------
+ * Acquiring
+ * ------------------------------------------------------------------
+ */
+
+static PaxosLockAnswer
+lock_here(const LOCKTAG *tag, LOCKMODE mode, bool nowait)
+{
+	return LockAcquire(tag, mode, false, nowait) == LOCKACQUIRE_NOT_AVAIL ? PAXOS_LOCK_BUSY
+																		  : PAXOS_LOCK_GRANTED;
+}
+
+static px_usec
+lock_deadline(const TableLock *lock)
+{
+	return LockTimeout > 0 && !lock->nowait ? paxos_now_us() + (px_usec) LockTimeout * 1000 : 0;
+}
+
+static PaxosLockAnswer
+lock_at_arbiter(const TableLock *lock, const px_node *nodes, int n, bool nowait)
+{
+	PaxosLockTarget target = OidIsValid(lock->relid) ? PAXOS_TARGET_ARBITER : PAXOS_TARGET_OBJECT;
+	PaxosLockRequest request = {++last_request, lock->id, lock->arbiter_mode,
+								target,         nowait,   lock->sequence_of};
+	LOCKTAG tag;
+
+	paxos_bypass_acquiring(lock->relid, lock->mode, true);
+	for (int i = 0; i < n && nodes[i] != paxos_shared->node_id; i++)
+	{
+		PaxosLockAnswer answer;
+
+		if (!paxos_link_request(nodes[i], &request))
+			continue;
+		answer = paxos_link_await(lock_deadline(lock));
+		if (answer != PAXOS_LOCK_NO_TABLE)
+			return answer;
+	}
+	if (target == PAXOS_TARGET_OBJECT)
+		tag = paxos_object_lock_tag(lock->id);
+	else
+		PaxosSetArbiterLockTag(tag, lock->relid);
+	return lock_here(&tag, lock->arbiter_mode, nowait);
+}
+
+/* 'shared': the learner may use the table meanwhile. */
+static PaxosLockAnswer
+lock_on_all_nodes(const TableLock *lock, const px_node *nodes, int n, bool shared)
+{
+	PaxosLockRequest request = {++last_request,     lock->id,     lock->mode_elsewhere,
+								PAXOS_TARGET_TABLE, lock->nowait, lock->sequence_of};
+	PaxosLockAnswer answer;
+	px_usec deadline;
+	LOCKTAG tag;
+
+	paxos_bypass_acquiring(lock->relid, shared ? lock->mode : NoLock, false);
+	for (int i = 0; i < n; i++)
+	{
+		if (nodes[i] != paxos_shared->node_id)
+			(void) paxos_link_request(nodes[i], &request);
+	}
+	deadline = lock_deadline(lock);
+
+	paxos_bypass_allow_interrupt();
+	SET_LOCKTAG_RELATION(tag, MyDatabaseId, lock->relid);
+	answer = lock_here(&tag, lock->mode, lock->nowait);
+	PaxosSetCommandLockTag(tag, lock->relid);
+	if (answer == PAXOS_LOCK_GRANTED)
+		answer = lock_here(&tag, lock->mode, lock->nowait);
+	(void) paxos_bypass_forbid_interrupt();
+
+	if (answer == PAXOS_LOCK_GRANTED)
+		answer = paxos_link_await(deadline);
+	return answer == PAXOS_LOCK_NO_TABLE ? PAXOS_LOCK_GRANTED : answer;
+}
+
+/* If a node was left out, the learner may be in the middle of one of its transactions. */
+static void
+wait_for_learner(TableLock *lock)
+{
+	LOCKTAG tag;
+
+	SET_LOCKTAG_RELATION(tag, MyDatabaseId, lock->relid);
+	WaitForLockers(tag, lock->mode, false);
+	AcceptInvalidationMessages();
+	lock->shared = false;
+}
+
+/* 'came_first', unless NULL, is set to whether the arbiter lock was free. */
+static PaxosLockAnswer
+acquire(TableLock *lock, bool *came_first)
+{
+	px_node nodes[PX_MAX_MEMBERS];
+	int n = paxos_link_members(nodes);
+	PaxosLockAnswer answer = lock_at_arbiter(lock, nodes, n, lock->nowait || came_first != NULL);
+	LOCKTAG tag;
+
+	if (came_first != NULL)
+		*came_first = answer != PAXOS_LOCK_BUSY;
+	if (answer == PAXOS_LOCK_BUSY && !lock->nowait)
+		answer = lock_at_arbiter(lock, nodes, n, false);
+	if (answer != PAXOS_LOCK_GRANTED || !OidIsValid(lock->relid))
+		return answer;
+
+	/* Under a lock that it has already, the transaction may have changed the table. */
+	SET_LOCKTAG_RELATION(tag, MyDatabaseId, lock->relid);
+	answer = lock_on_all_nodes(lock, nodes, n, !PaxosLockHeldByMe(&tag, lock->mode));
+	if (answer != PAXOS_LOCK_GRANTED)
+		return answer;
+	(void) paxos_wait_read_index();
+
+	paxos_bypass_end();
+	wait_for_learner(lock);
+	lock->granted = true;
+	return PAXOS_LOCK_GRANTED;
+}
+
+static TableLock *
+remember(const TableLock *wanted)
+{
+	static bool registered = false;
+	MemoryContext old = MemoryContextSwitchTo(TopMemoryContext);
+	TableLock *lock = palloc(sizeof(TableLock));
+
+	if (!registered)
+	{
+		RegisterSubXactCallback(at_subtransaction_end, NULL);
+		RegisterResourceReleaseCallback(at_resource_release, NULL);
+		registered = true;
+	}
+	*lock = *wanted;
+	lock->first_request = last_request + 1;
+	lock->subtransaction = GetCurrentSubTransactionId();
+	table_locks = lappend(table_locks, lock);
+	MemoryContextSwitchTo(old);
+	return lock;
+}
+
+/* One attempt, in a subtransaction, so that it gets the lock on all nodes or on none. */
+static PaxosLockAnswer
+try_to_acquire(const TableLock *wanted, bool *came_first)
+{
+	MemoryContext context = CurrentMemoryContext;
+	ResourceOwner owner = CurrentResourceOwner;
+	volatile PaxosLockAnswer answer = PAXOS_LOCK_CANCELED;
+	ErrorData *volatile error = NULL;
+
+	/* Table locks alone also work beside members whose script is too old for the leader to judge them. */
+	if (paxos_row_locks == PAXOS_LOCKS_CLUSTER)
+		paxos_fitness_require();
+	BeginInternalSubTransaction(NULL);
+	PG_TRY();
+	{
+		answer = acquire(remember(wanted), came_first);
+	}
+	PG_CATCH();
+	{
+		bool requeue = paxos_bypass_forbid_interrupt() == PAXOS_INTERRUPT_REQUEUE;
+
+		MemoryContextSwitchTo(context);
+		if (requeue && geterrcode() == ERRCODE_QUERY_CANCELED)
+			answer = PAXOS_LOCK_REQUEUE;
+		else
+			error = CopyErrorData();
+		FlushErrorState();
+	}
+	PG_END_TRY();
+	if (answer == PAXOS_LOCK_GRANTED)
+		ReleaseCurrentSubTransaction();
+	else
+		RollbackAndReleaseCurrentSubTransaction();
+	paxos_bypass_end();
+	MemoryContextSwitchTo(context);
+	CurrentResourceOwner = owner;
+	if (error != NULL)
+		ReThrowError(error);
+	return answer;
+}
+
+static bool
+covers(LOCKMODE held, LOCKMODE wanted)
+{
+	return held == wanted || (held > wanted && held != ShareLock);
+}
+
+static bool
+is_held(const TableLock *wanted)
+{
+	ListCell *lc;
+
+	foreach (lc, table_locks)
+	{
+		const TableLock *lock = lfirst(lc);
+
+		if (lock->relid == wanted->relid && lock->id == wanted->id &&
+			covers(lock->mode, wanted->mode) && covers(lock->arbiter_mode, wanted->arbiter_mode) &&
+			covers(lock->mode_elsewhere, wanted->mode_elsewhere))
+			return true;
+	}
+	return false;
+}
+
+void
+paxos_share_table_locks(LOCKMASK modes)
+{
+	ListCell *lc;
+
+	foreach (lc, table_locks)
+	{
+		TableLock *lock = lfirst(lc);
+
+		lock->shared |= (modes & LOCKBIT_ON(lock->mode)) != 0;
+	}
+	paxos_bypass_modes(modes);
+}
+
+/* The session is about to rely on a lock that it has kept from an earlier command. */
+static void
+reclaim(Oid relid)
+{
+	ListCell *lc;
+
+	foreach (lc, table_locks)
+	{
+		TableLock *lock = lfirst(lc);
+
+		if (lock->relid == relid && lock->shared)
+			wait_for_learner(lock);
+	}
+}
+
+static bool
+is_upgrade(Oid relid)
+{
+	LOCKTAG tag;
+
+	SET_LOCKTAG_RELATION(tag, MyDatabaseId, relid);
+	for (LOCKMODE mode = AccessShareLock; mode <= MaxLockMode; mode++)
+	{
+		if (PaxosLockHeldByMe(&tag, mode))
+			return true;
+	}
+	return false;
+}
+
+/* Finds out how other nodes know the relation. */
+static void
+identify(TableLock *lock)
+{
+	Oid table;
+	int32 column;
+
+	lock->id = paxos_table_id(lock->relid);
+	if (lock->id == 0)
+		lock->id = paxos_object_id(RelationRelationId, lock->relid);
+	if (lock->id == 0 && get_rel_relkind(lock->relid) == RELKIND_SEQUENCE &&
+		(sequenceIsOwned(lock->relid, DEPENDENCY_AUTO, &table, &column) ||
+		 sequenceIsOwned(lock->relid, DEPENDENCY_INTERNAL, &table, &column)))
+	{
+		lock->id = paxos_table_id(table);
+		lock->sequence_of = (AttrNumber) column;
+	}
+}
+
+static void
+report_refusal(PaxosLockAnswer answer, LOCKMODE mode, const char *what)
+{
+	if (answer == PAXOS_LOCK_BUSY)
+		ereport(ERROR,
+				(errcode(ERRCODE_LOCK_NOT_AVAILABLE), errmsg("could not obtain lock on %s", what)));
+	if (answer == PAXOS_LOCK_DEADLOCK || answer == PAXOS_LOCK_REQUEUE)
+		ereport(ERROR, (errcode(ERRCODE_T_R_DEADLOCK_DETECTED), errmsg("deadlock detected"),
+						errdetail("Process %d waits for %s on %s on another node.", MyProcPid,
+								  GetLockmodeName(DEFAULT_LOCKMETHOD, mode), what),
+						errhint("The transaction might succeed if retried.")));
+	ereport(ERROR, (errcode(ERRCODE_QUERY_CANCELED),
+					errmsg("canceling statement due to a request on another node"),
+					errdetail("The wait for the lock on %s was canceled there.", what)));
+}
+
+static void
+lock_as_wanted(TableLock wanted)
+{
+	static uint32 wait_event = 0;
+	Oid relid = wanted.relid;
+	char *name = get_rel_name(relid);
+	PaxosLockAnswer answer;
+	int requeues = 0;
+	bool came_first = false;
+
+	reclaim(relid);
+	identify(&wanted);
+	if (name == NULL || !paxos_is_lockable(wanted.id) || is_held(&wanted))
+		return;
+	answer = try_to_acquire(&wanted, is_upgrade(relid) ? &came_first : NULL);
+	while (answer == PAXOS_LOCK_REQUEUE)
+	{
+		if (++requeues > MAX_REQUEUES_OF_UPGRADE + (came_first ? 1 : 0) && is_upgrade(relid))
+			break;
+		(void) WaitLatch(MyLatch, WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, REQUEUE_PAUSE_MS,
+						 paxos_wait_event(&wait_event, "PaxosTableLock"));
+		CHECK_FOR_INTERRUPTS();
+		answer = try_to_acquire(&wanted, NULL);
+	}
+	if (answer != PAXOS_LOCK_GRANTED)
+		report_refusal(answer, wanted.mode, psprintf("relation \"%s\"", name));
+}
+
+static void
+lock_table(Oid relid, LOCKMODE mode, LOCKMODE arbiter_mode, bool nowait)
+{
+	lock_as_wanted((TableLock){0, relid, mode, arbiter_mode, mode, nowait});
+}
+
+void
+paxos_lock_table(Oid relid, LOCKMODE mode, bool nowait)
+{
+	if (mode >= ShareUpdateExclusiveLock && paxos_locks_tables_everywhere())
+		lock_table(relid, mode, mode, nowait);
+}
+
+void
+paxos_lock_to_rebuild(Oid relid, LOCKMODE mode)
+{
+	lock_as_wanted((TableLock){0, relid, mode, Max(mode, ExclusiveLock), ExclusiveLock});
+}
+
+void
+paxos_keep_lock_for_vacuum(Oid relid)
+{
+	ListCell *lc;
+
+	foreach (lc, table_locks)
+	{
+		TableLock *lock = lfirst(lc);
+
+		lock->subtransaction = TopSubTransactionId; /* the next transaction counts anew */
+		if (lock->relid == relid && !OidIsValid(kept_table))
+		{
+			hold_in_session(relid, true);
+			kept_table = relid;
+		}
+	}
+}
+
+void
+paxos_vacuum_has_ended(void)
+{
+	if (OidIsValid(kept_table))
+		hold_in_session(kept_table, false);
+	kept_table = InvalidOid;
+}
+
+bool
+paxos_lock_at_arbiter(int64 key, LOCKMODE mode, const char *what)
+{
+	TableLock wanted = {.id = key, .mode = mode, .arbiter_mode = mode};
+	PaxosLockAnswer answer;
+
+	if (is_held(&wanted))
+		return false;
+	answer = try_to_acquire(&wanted, NULL);
+	if (answer != PAXOS_LOCK_GRANTED)
+		report_refusal(answer, mode, what);
+	return true;
+}
+
+/*
+ * The arbiter mode for a table that the command merely refers to, or NoLock.  It conflicts with other DDL on
+ * the table, but not with its readers and writers.  Autocommit DDL on an object is simply tried again.
+ */
+static LOCKMODE
+mode_of_reference(const PaxosDdlOp *op, bool in_transaction)
+{
+	if (op->kind == PAXOS_DDL_NOTE)
+		return ShareUpdateExclusiveLock;
+	if (in_transaction && (op->flags & PAXOS_DDL_VALUES) == 0 &&
+		(op->kind == PAXOS_DDL_CREATE_OBJECT || op->kind == PAXOS_DDL_ALTER_OBJECT))
+		return ShareLock;
+	return NoLock;
+}
+
+/* A definition can name a table on which the user has no privilege.  That must not block the table's DDL. */
+static void
+lock_reference(int64 table_id, LOCKMODE arbiter_mode)
+{
+	Oid relid = paxos_table_relid(table_id);
+
+	if (paxos_has_any_privilege(relid))
+		lock_table(relid, AccessShareLock, arbiter_mode, false);
+}
+
+bool
+paxos_lock_tables_of_ddl(const PaxosDdlOp *op, bool in_transaction, bool *acquired)
+{
+	List *locks = paxos_locks_tables_everywhere() ? paxos_ddl_locks(op) : NIL;
+	LOCKMODE reference =
+		paxos_locks_tables_everywhere() ? mode_of_reference(op, in_transaction) : NoLock;
+	int before = list_length(table_locks);
+	ListCell *lc;
+
+	foreach (lc, locks)
+	{
+		const PaxosDdlLock *lock = lfirst(lc);
+
+		/* Two CREATE INDEX on one table would both change its row in paxos.tables. */
+		lock_table(lock->relid, lock->mode,
+				   lock->mode == ShareLock ? ShareRowExclusiveLock : lock->mode, false);
+	}
+	for (int i = 0; reference != NoLock && i < op->n_tables; i++)
+		lock_reference(op->table_ids[i], reference);
+	if (in_transaction && op->kind == PAXOS_DDL_NOTE_OBJECT && paxos_locks_tables_everywhere())
+	{
+		/* The name of a function can include the row type of a table. */
+		const PaxosDdlOp *parts = paxos_name_parts(op);
+
+		for (int i = 0; i < parts->n_tables; i++)
+			lock_reference(parts->table_ids[i], ShareLock);
+	}
+	*acquired = list_length(table_locks) > before;
+	return locks != NIL;
+}
+
+/*
+ * In certification DDL conflicts with every writer of its tables, whatever its lock mode
+ * (replicated/window.c).  On a busy table, a transaction with VALIDATE CONSTRAINT would lose every time.
+ * So once it has lost, and not to other DDL, writers have to wait for its commit.
+ */
+void
+paxos_lock_out_writers(const PaxosCapture *set, px_slot base)
+{
+	if (paxos_queue_defined() > base)
+		return;
+	for (int i = 0; i < set->n_steps; i++)
+	{
+		ListCell *lc;
+
+		foreach (lc, paxos_ddl_certified_tables(&set->steps[i].step.ddl))
+			paxos_lock_table(lfirst_oid(lc), ExclusiveLock, false);
+	}
+}

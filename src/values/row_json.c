@@ -1,0 +1,228 @@
+/*
+ * row_json.c
+ *	  Rows as JSON, the same on every node: what to_jsonb() would say of them where the time zone is
+ *	  UTC and all settings are PostgreSQL's own.
+ *
+ * PostgreSQL's functions are not used, because a learner calls this at a slot.  They would read
+ * settings of the session, and call casts to json that somebody has made for a type: on this node
+ * alone perhaps, and perhaps with an error, at which every learner would stop.  Here nothing is
+ * called but the output functions by which values travel (values/value_text.c).
+ *
+ * What is made is JSON, and not always jsonb: a column of type json may hold what that refuses.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/htup_details.h"
+#include "catalog/pg_type.h"
+#include "funcapi.h"
+#include "lib/stringinfo.h"
+#include "miscadmin.h"
+#include "utils/array.h"
+#include "utils/fmgrprotos.h"
+#include "utils/json.h"
+#include "utils/lsyscache.h"
+#include "utils/memutils.h"
+#include "utils/typcache.h"
+
+#include "values/row_json.h"
+#include "values/value_text.h"
+
+static void put_value(StringInfo out, Oid type, Datum value, bool isnull);
+
+/* NaN and Infinity are no numbers of JSON. */
+static void
+put_number(StringInfo out, const char *text)
+{
+	if (isdigit((unsigned char) text[text[0] == '-']))
+		appendStringInfoString(out, text);
+	else
+		escape_json(out, text);
+}
+
+/* "2026-12-23 10:00:00+00", by GMT: with a T, and minutes of the offset. */
+static void
+put_timestamp(StringInfo out, char *text)
+{
+	char *space = strchr(text, ' ');
+	char *offset = strchr(text, '+');
+
+	if (space != NULL)
+		*space = 'T';
+	if (offset != NULL)
+		text = psprintf("%.*s:00%s", (int) (offset + 3 - text), text, offset + 3);
+	escape_json(out, text);
+}
+
+/* One dimension after the other; 'at' counts the elements that have been written. */
+static void
+put_dimension(StringInfo out, Oid type, int n_dims, const int *dims, const Datum *elems,
+			  const bool *nulls, int *at)
+{
+	appendStringInfoChar(out, '[');
+	for (int i = 0; i < dims[0]; i++)
+	{
+		if (i > 0)
+			appendStringInfoChar(out, ',');
+		if (n_dims > 1)
+			put_dimension(out, type, n_dims - 1, dims + 1, elems, nulls, at);
+		else
+		{
+			put_value(out, type, elems[*at], nulls[*at]);
+			(*at)++;
+		}
+	}
+	appendStringInfoChar(out, ']');
+}
+
+static void
+put_array(StringInfo out, Datum value)
+{
+	ArrayType *array = DatumGetArrayTypeP(value);
+	Oid type = ARR_ELEMTYPE(array);
+	int16 len;
+	bool by_value;
+	char align;
+	Datum *elems;
+	bool *nulls;
+	int n;
+	int at = 0;
+
+	get_typlenbyvalalign(type, &len, &by_value, &align);
+	deconstruct_array(array, type, len, by_value, align, &elems, &nulls, &n);
+	if (n == 0)
+		appendStringInfoString(out, "[]");
+	else
+		put_dimension(out, type, ARR_NDIM(array), ARR_DIMS(array), elems, nulls, &at);
+}
+
+static void
+put_columns(StringInfo out, TupleDesc desc, const Datum *values, const bool *nulls)
+{
+	bool any = false;
+
+	appendStringInfoChar(out, '{');
+	for (int i = 0; i < desc->natts; i++)
+	{
+		Form_pg_attribute att = TupleDescAttr(desc, i);
+
+		if (att->attisdropped)
+			continue;
+		if (any)
+			appendStringInfoChar(out, ',');
+		any = true;
+		escape_json(out, NameStr(att->attname));
+		appendStringInfoChar(out, ':');
+		put_value(out, att->atttypid, values[i], nulls[i]);
+	}
+	appendStringInfoChar(out, '}');
+}
+
+static void
+put_composite(StringInfo out, Datum value)
+{
+	HeapTupleHeader header = DatumGetHeapTupleHeader(value);
+	TupleDesc desc =
+		lookup_rowtype_tupdesc(HeapTupleHeaderGetTypeId(header), HeapTupleHeaderGetTypMod(header));
+	HeapTupleData tuple = {.t_len = HeapTupleHeaderGetDatumLength(header), .t_data = header};
+	Datum *values = palloc_array(Datum, Max(desc->natts, 1));
+	bool *nulls = palloc_array(bool, Max(desc->natts, 1));
+
+	heap_deform_tuple(&tuple, desc, values, nulls);
+	put_columns(out, desc, values, nulls);
+	ReleaseTupleDesc(desc);
+}
+
+static void
+put_value(StringInfo out, Oid type, Datum value, bool isnull)
+{
+	if (isnull)
+	{
+		appendStringInfoString(out, "null");
+		return;
+	}
+	check_stack_depth();
+	type = getBaseType(type);
+	switch (type)
+	{
+		case BOOLOID:
+			appendStringInfoString(out, DatumGetBool(value) ? "true" : "false");
+			break;
+		case INT2OID:
+		case INT4OID:
+		case INT8OID:
+		case FLOAT4OID:
+		case FLOAT8OID:
+		case NUMERICOID:
+			put_number(out, paxos_fixed_text(type, value));
+			break;
+		case TIMESTAMPOID:
+		case TIMESTAMPTZOID:
+			put_timestamp(out, paxos_fixed_text(type, value));
+			break;
+		case JSONOID:
+		case JSONBOID:
+			appendStringInfoString(out, paxos_fixed_text(type, value));
+			break;
+		default:
+			if (OidIsValid(get_element_type(type)))
+				put_array(out, value);
+			else if (type_is_rowtype(type))
+				put_composite(out, value);
+			else
+				escape_json(out, paxos_fixed_text(type, value));
+			break;
+	}
+}
+
+char *
+paxos_row_json(TupleTableSlot *row)
+{
+	StringInfoData out;
+
+	slot_getallattrs(row);
+	initStringInfo(&out);
+	put_columns(&out, row->tts_tupleDescriptor, row->tts_values, row->tts_isnull);
+	return out.data;
+}
+
+/*
+ * Is the error due to the text?  An escape that the encoding lacks can be "not supported", and an array of many
+ * millions of elements exceeds the allocation limit, which is an internal error.
+ */
+static bool
+is_unrepresentable(int sqlstate)
+{
+	int category = ERRCODE_TO_CATEGORY(sqlstate);
+
+	return category == ERRCODE_DATA_EXCEPTION || category == ERRCODE_PROGRAM_LIMIT_EXCEEDED ||
+		   category == ERRCODE_FEATURE_NOT_SUPPORTED || sqlstate == ERRCODE_INTERNAL_ERROR;
+}
+
+Jsonb *
+paxos_row_jsonb(const char *json)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	MemoryContext parsing = AllocSetContextCreate(caller, "paxos jsonb", ALLOCSET_DEFAULT_SIZES);
+	Jsonb *volatile row = NULL;
+
+	MemoryContextSwitchTo(parsing);
+	PG_TRY();
+	{
+		Datum parsed = DirectFunctionCall1(jsonb_in, CStringGetDatum(json));
+
+		MemoryContextSwitchTo(caller);
+		row = DatumGetJsonbPCopy(parsed);
+	}
+	PG_CATCH();
+	{
+		if (!is_unrepresentable(geterrcode()))
+			PG_RE_THROW();
+		MemoryContextSwitchTo(caller);
+		FlushErrorState();
+	}
+	PG_END_TRY();
+	MemoryContextDelete(parsing);
+	return row;
+}

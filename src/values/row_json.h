@@ -1,0 +1,20 @@
+/*
+ * row_json.h
+ *	  Rows as JSON, the same on every node (values/row_json.c).
+ */
+#ifndef PAXOS_VALUES_ROW_JSON_H
+#define PAXOS_VALUES_ROW_JSON_H
+
+#include "executor/tuptable.h"
+#include "utils/jsonb.h"
+
+/* The longest string that is a value of type jsonb.  It is stored as an array of one element. */
+#define PAXOS_MAX_JSONB_STRING ((int) (JENTRY_OFFLENMASK - sizeof(uint32) - sizeof(JEntry)))
+
+/* palloc'd. */
+extern char *paxos_row_json(TupleTableSlot *row);
+
+/* That text as jsonb; NULL if jsonb cannot represent it. */
+extern Jsonb *paxos_row_jsonb(const char *json);
+
+#endif /* PAXOS_VALUES_ROW_JSON_H */
