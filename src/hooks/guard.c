@@ -654,9 +654,7 @@ paxos_backstop(PG_FUNCTION_ARGS)
 		if (TRIGGER_FIRED_BY_INSERT(data->tg_event))
 			paxos_writeset_proposes(RelationGetRelid(data->tg_relation), data->tg_trigslot);
 		else
-			paxos_writeset_needs_key(RelationGetRelid(data->tg_relation),
-									 TRIGGER_FIRED_BY_UPDATE(data->tg_event) ? "update"
-																			 : "delete from");
+			paxos_writeset_needs_key(RelationGetRelid(data->tg_relation));
 		return PointerGetDatum(TRIGGER_FIRED_BY_UPDATE(data->tg_event) ? data->tg_newtuple
 																	   : data->tg_trigtuple);
 	}

@@ -866,7 +866,7 @@ capture_keyless(int table, TupleTableSlot *before, TupleTableSlot *after, const 
 	{
 		bool same_identity = same_values && paxos_identity_columns(t->identity, before)->unique;
 
-		paxos_writeset_needs_key(t->relid, after != NULL ? "update" : "delete from");
+		paxos_writeset_needs_key(t->relid);
 		add_key(paxos_identity_key(t->identity, before),
 				same_identity ? PAXOS_HOLD_NO_KEY_UPDATE : PAXOS_HOLD_UPDATE);
 	}
@@ -959,7 +959,7 @@ paxos_writeset_row_lock(Oid relid, TupleTableSlot *row, PaxosHold hold)
 
 	if (t == NULL || t->keys == NULL)
 		elog(ERROR, "a row lock in table %u was not announced", relid);
-	paxos_writeset_needs_key(relid, "lock rows of");
+	paxos_writeset_needs_key(relid);
 	if (hold != PAXOS_HOLD_UPDATE &&
 		TransactionIdIsCurrentTransactionId(DatumGetTransactionId(xmin)))
 		return;
@@ -983,7 +983,7 @@ paxos_writeset_row_lock(Oid relid, TupleTableSlot *row, PaxosHold hold)
 }
 
 void
-paxos_writeset_needs_key(Oid relid, const char *what)
+paxos_writeset_needs_key(Oid relid)
 {
 	PaxosCaptureTable *t = find_table(relid);
 

@@ -79,11 +79,8 @@ extern void paxos_writeset_trial_writes(void);
 extern void paxos_writeset_truncates(Oid relid);
 extern bool paxos_writeset_restarts(bool restarts);
 
-/*
- * An existing row of the table, which has been announced, is about to be changed or locked.  Without a primary key, that is
- * an error until all members have version 1.2.
- */
-extern void paxos_writeset_needs_key(Oid relid, const char *what);
+/* An existing row of the table, which has been announced, is about to be changed or locked. */
+extern void paxos_writeset_needs_key(Oid relid);
 
 /* The access method has changed a row; see paxos_row_change_hook. */
 extern void paxos_capture_row_change(Relation rel, ItemPointer before, TupleTableSlot *after);
