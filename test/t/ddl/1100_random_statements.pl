@@ -40,12 +40,14 @@ my @KNOWN = (
 	[ qr/^(?:ALTER|CREATE|DROP)/, qr/0A000 cannot alter consensus tables of several owners/ ],
 	[ qr/^ALTER TYPE/, qr/0A000 cannot alter type .* uses its values as a whole/ ],
 	[ qr/^CREATE OR REPLACE VIEW/, qr/0A000 view .* would depend on itself/ ],
+	[ qr/SET SCHEMA/, qr/55000 .* has no USAGE privilege on schema/ ],
+	[ qr/ADD COLUMN .* (?:\w*serial|IDENTITY)/, qr/42501 permission denied for schema/ ],    # the table's owner lacks CREATE
 
 	[ qr/^(?:ALTER|CREATE)/, qr/(?:22000|23502) the rows of table .* do not allow/, $ERROR_OF_ROWS ],
 	[ qr/USING INDEX/, qr/42704 index .* does not exist/, qr/55000|42809/ ],
 
 	# The statement has two faults, and each side reports another.
-	[ qr/^(?:ALTER|CREATE|DROP)/, qr/ERROR (?:0A|2B|42|55)/, qr/42501|55006/ ],
+	[ qr/^(?:ALTER|CREATE|DROP)/, qr/ERROR (?:0A|2B|3F|42|55)/, qr/42501|55006/ ],
 	[ qr/^CREATE/, qr/42501/, qr/42P07|3F000/ ],
 	[ qr/^INSERT .*\), \(/, qr/ERROR 2[23]/, qr/^2[23]/ ],
 	[ qr/ TYPE /, qr/0A000 cannot alter type of a column used (?:by|in a )/, qr/^(?:2|42)/ ],
