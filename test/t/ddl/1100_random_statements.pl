@@ -42,9 +42,12 @@ my @KNOWN = (
 	[ qr/^CREATE OR REPLACE VIEW/, qr/0A000 view .* would depend on itself/ ],
 	[ qr/SET SCHEMA/, qr/55000 .* has no USAGE privilege on schema/ ],
 	[ qr/ADD COLUMN .* (?:\w*serial|IDENTITY)/, qr/42501 permission denied for schema/ ],    # the table's owner lacks CREATE
+	[ qr/^ALTER TABLE .* TYPE /, qr/42501 permission denied for table/ ],
+	[ qr/ADD COLUMN .* DEFAULT/, qr/22001 value too long/ ],    # even if there are no rows
 
 	[ qr/^(?:ALTER|CREATE)/, qr/(?:22000|23502) the rows of table .* do not allow/, $ERROR_OF_ROWS ],
 	[ qr/USING INDEX/, qr/42704 index .* does not exist/, qr/55000|42809/ ],
+	[ qr/^ALTER TRIGGER/, qr/0A000 cannot rename trigger/, qr/XX000/ ],
 
 	# The statement has two faults, and each side reports another.
 	[ qr/^(?:ALTER|CREATE|DROP)/, qr/ERROR (?:0A|2B|3F|42|55)/, qr/42501|55006/ ],
