@@ -158,11 +158,13 @@ raise_refusal(px_slot slot, px_order_result result, px_node node)
 							errhint("Fix the cause on this node, or call paxos_resync() here.")));
 			break;
 		case PX_ORDER_PENDING:
-			ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-							errmsg("node %u has not reported a failure at slot " UINT64_FORMAT,
-								   node, slot),
-							errdetail("It is still working, or it runs a version before 1.2."),
-							errhint("Wait for that node, upgrade it, or stop it.")));
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("node %u has not reported a failure at slot " UINT64_FORMAT, node, slot),
+				 errdetail(
+					 "It is still working, or it runs version 1.2, which cannot be interrupted."),
+				 errhint("Wait for that node, upgrade it, or stop it.")));
 			break;
 		case PX_ORDER_WRITE_SET:
 			ereport(ERROR,

@@ -364,18 +364,35 @@ is_plain(const Node *node)
 static bool
 needs_settings(Node *node, Verification *v)
 {
-	bool is_read = IsA(node, CoerceViaIO) ||
-				   (IsA(node, Const) && v->source != NULL && !((Const *) node)->constisnull);
-
-	if (is_read && !has_fixed_input(exprType(node)))
-		return fail(v, psprintf("It converts text to type %s whenever it is executed.",
-								format_type_be(exprType(node))));
 	if (IsA(node, CoerceViaIO) && !has_fixed_output(exprType((Node *) ((CoerceViaIO *) node)->arg)))
 		return fail(v, "It has a cast that can depend on settings.");
 	if ((paxos_settings_used(node) & PAXOS_USES_TIME_NAMES) != 0)
 		return fail(v, "It can depend on lc_time.");
 	return (paxos_settings_used(node) & ~PAXOS_USES_WHEN_INLINED) != 0 &&
 		   fail(v, "It can depend on the time zone, or on the format of dates or money.");
+}
+
+/* PostgreSQL does not announce the call of an input function, so the gate cannot refuse it. */
+static bool
+reads_unfixed_text(Node *node, Verification *v)
+{
+	bool is_read = IsA(node, CoerceViaIO) ||
+				   (IsA(node, Const) && v->source != NULL && !((Const *) node)->constisnull);
+
+	return is_read && !has_fixed_input(exprType(node)) &&
+		   fail(v, psprintf("It converts text to type %s whenever it is executed.",
+							format_type_be(exprType(node))));
+}
+
+/* These read the session's state, or call input functions for types that no cast shows. */
+static bool
+escapes_gate(const Node *node)
+{
+#if PG_VERSION_NUM >= 170000
+	if (IsA(node, JsonExpr))
+		return true;
+#endif
+	return IsA(node, SQLValueFunction) || IsA(node, TableFunc);
 }
 
 static bool
@@ -390,6 +407,8 @@ is_unsafe_value(Node *node, Verification *v)
 	if (paxos_is_system_collation(exprCollation(node)))
 		return fail(v, "It uses a collation of the operating system.");
 	if (IsA(node, CollateExpr) && is_unsafe_object(v, CollationRelationId, exprCollation(node)))
+		return true;
+	if (reads_unfixed_text(node, v))
 		return true;
 	if (v->is_inlined)
 		return needs_settings(node, v);
@@ -452,7 +471,7 @@ is_unsafe(Node *node, Verification *v)
 		return query_tree_walker((Query *) node, is_unsafe, v, QTW_EXAMINE_RTES_BEFORE);
 	if (IsA(node, RangeTblEntry))
 		return OidIsValid(((RangeTblEntry *) node)->relid) && fail(v, NOT_CONFINED);
-	if (IsA(node, SQLValueFunction) || (v->is_inlined && !is_plain(node)))
+	if (escapes_gate(node) || (v->is_inlined && !is_plain(node)))
 		return fail(v, "It has a part that is not known to give the same result on every node.");
 	if (((is_plain(node) || IsA(node, CoerceToDomain) || IsA(node, RowExpr)) &&
 		 is_unsafe_value(node, v)) ||

@@ -3,6 +3,7 @@
 #
 # Fails without each of these:
 #	announced calls are checked (paxos_index_function_check_call) ("calls that no body shows")
+#	input functions are checked in advance (reads_unfixed_text, escapes_gate) ("input that can mean the present")
 #	the visible calls of a body are checked in advance (paxos_function_trouble) ("a new owner")
 use strict;
 use warnings;
@@ -107,7 +108,7 @@ indexed('a query without tables', $_, $OK)
   for 'ARRAY(SELECT DISTINCT ascii(s) / 2 FROM unnest(ARRAY[v, v]) s)::text', '(SELECT v)', q{string_agg(s, '-' ORDER BY s) FROM letters(v || 'x') s},
   'AS $$WITH RECURSIVE r (s) AS (SELECT v::text UNION ALL SELECT s || v FROM r WHERE length(s) < 3) SELECT max(s) FROM r$$',
   'RETURN (SELECT max(n || s) FROM (SELECT s, row_number() OVER (ORDER BY s) n FROM (VALUES (v), (v)) t (s)) r)',
-  q{v || ('2020-01-0' || length(v))::timestamptz}, 'v::short', 'ROW(v, 1)::text', q{v || public.is_valid('9780393040029'::public.ean13)};
+  'v::short', 'ROW(v, 1)::text';
 
 indexed('names in any spelling', $_, $OK)
   for '_same(v)', 'lower(v COLLATE "C")', '(v COLLATE "C")::varchar', q{v || 'a' COLLATE "C"}, 'v ||/**/ v', q{U&"l\006fwer"(v)},
@@ -125,6 +126,10 @@ indexed('what differs between nodes', $_, $REJECTED)
   for (map { "/* mine */ to_tsvector($_, v)" } $mine, "'$mine'", "regconfig '$mine'", "CAST('$mine' AS regconfig)"),
   q{CASE WHEN 'a'::public.added < 'b' THEN v END}, 'v COLLATE local_order', '(SELECT v || random())', 'max(exp(length(s))) FROM unnest(ARRAY[v]) s',
   'BEGIN ATOMIC SELECT v WINDOW w AS (ROWS (SELECT length(current_user)) PRECEDING); END';
+
+indexed('input that can mean the present, or a local object', $_, $REJECTED)
+  for q{replace(v, 'a', 'now')::timestamptz}, q{v || 'today'::date}, q{v || public.is_valid('9780393040029'::public.ean13)},
+  map { "r::text FROM xmltable('/a' PASSING '<a>$_->[0]</a>' COLUMNS r $_->[1] PATH '.')" } [qw(now timestamp)], [qw(words regclass)];
 
 indexed('tables', $_, $REJECTED)
   for 'v, (SELECT NULL::nothing FROM words).*', 'max(rolpassword) FROM pg_authid', 'RETURN (SELECT max(rolpassword) FROM pg_authid)',
