@@ -32,7 +32,10 @@ my $s = $judge->session;
 
 sub judge_is_late
 {
-	$n->sql("SELECT count(paxos_session_open('$T s')) FROM generate_series(1, 100)");
+	# On a busy machine, opening them all can take longer than one of them lives.
+	my $open = "SELECT count(paxos_session_open('$T s')) FROM generate_series(1, 5)";
+	my $client = $n->session;
+	$client->query($_) for ($open, 'SELECT count(paxos_session_keep(id)) FROM paxos.session') x 20;
 	PaxosCluster::stand_still(@keepers);
 	$c->relay_command("rules $leader->{number}>$judge->{number}=300,0");
 	my $says = 'SELECT queue_bytes > 2000 FROM paxos.stats';
