@@ -96,12 +96,13 @@ sub all_rows
 	return @rows;
 }
 
-# The rows whose names match the regular expression in FAULTS.
+# The rows whose names match the regular expression in FAULTS.  If FAULTS_THIRD is set, every third of them from that number on.
 sub selected_rows
 {
 	my $pattern = $ENV{FAULTS} || '.';
 	my @rows = grep { $_->{name} =~ $pattern } all_rows() or die "no row matches FAULTS=$pattern\n";
-	return @rows;
+	my $third = $ENV{FAULTS_THIRD} // return @rows;
+	return @rows[ grep { $_ % 3 == $third % 3 } 0 .. $#rows ];
 }
 
 # ---- processes ----
