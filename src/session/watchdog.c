@@ -148,7 +148,7 @@ paxos_watchdog_on_call(FmgrHookEventType event, const FmgrInfo *function)
 {
 	Doing doing;
 
-	if (!IsBackgroundWorker || doings == NULL)
+	if (MyBgworkerEntry == NULL || doings == NULL)
 		return;
 	doing = doing_of(MyProc);
 	if (event == FHET_START && !OidIsValid(doing.function))
