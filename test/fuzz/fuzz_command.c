@@ -10,6 +10,7 @@
  */
 #include "postgres.h"
 
+#include "base/version.h"
 #include "command/command.h"
 #include "command/compress.h"
 #include "command/result.h"
@@ -33,6 +34,10 @@ command(const char *bytes, Size len)
 	if (paxos_command_is_packed(bytes, len))
 		return;
 	format_in_use = (unsigned char) bytes[0];
+
+	/* Older formats are only read. */
+	if (format_in_use < PAXOS_VERSION_1_2)
+		return;
 	encoded = paxos_command_encode(&c, &encoded_len);
 	FUZZ_CHECK(encoded_len == len && memcmp(encoded, bytes, len) == 0);
 	FUZZ_CHECK(paxos_command_decode(encoded, encoded_len, &again));
