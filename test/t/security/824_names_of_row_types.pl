@@ -41,13 +41,13 @@ for (
 	'CREATE TABLE app.mood ()',
 	'BEGIN; CREATE TABLE app.mood (); COMMIT',
 	'ALTER TABLE app.other RENAME TO mood',
-	'CREATE VIEW app.mood AS SELECT 1')
+	'CREATE VIEW app.mood AS SELECT 1',
+	'CREATE TYPE app.span AS RANGE (SUBTYPE = int, MULTIRANGE_TYPE_NAME = app.mood)')
 {
 	$n1->fails($_, '0A000', qr/could execute function app.is_a/, $_, %guest);
 }
 $writer->query('COMMIT');
 is($c->same_everywhere('SELECT count(*) FROM app.u', 'the row of an open transaction'), 1, 'is applied');
-$n1->fails('CREATE TYPE app.span AS RANGE (SUBTYPE = int, MULTIRANGE_TYPE_NAME = app.mood)', '22P02', qr/./, 'a multirange type fails for that row', %guest);
 
 # A table that is behind the type in the search path hides nothing.
 $n1->sql($_, %guest)
