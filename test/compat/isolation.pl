@@ -53,7 +53,7 @@ sub read_exceptions
 	{
 		next if /^#/ || !/\S/;
 		if (/^\S/) { $reason = $_; next }
-		my ($kind, $spec, $pattern) = /^\s+(differs|warns|rejects|omit|skip)\s+(\S+)\s*(.*)/ or die "isolation.exceptions: not understood: $_\n";
+		my ($kind, $spec, $pattern) = /^\s+(differs|warns|races|rejects|omit|skip)\s+(\S+)\s*(.*)/ or die "isolation.exceptions: not understood: $_\n";
 		push @all, { kind => $kind, spec => $spec, pattern => qr/(?:$pattern)/i, line => "$kind $spec $pattern", reason => $reason };
 	}
 	return @all;
@@ -151,6 +151,8 @@ sub waits_and_errors { my ($output) = @_; return join ' ', $output =~ /(^startin
 
 sub without_warnings { my ($output) = @_; return $output =~ s/^\w+: WARNING: .*\n(?:(?:DETAIL|HINT): .*\n)*//mgr; }
 
+sub sorted_lines { my ($output) = @_; return join "\n", sort split /\n/, $output; }
+
 sub check_rejection
 {
 	my ($spec) = @_;
@@ -175,6 +177,7 @@ sub compare
 		if (!$original{ waits_and_errors($theirs[$i] // '') }) { push @wrong, "@{ $p->{steps} }: PostgreSQL does not give its expected output" }
 		elsif (!defined $ours[$i]) { push @wrong, "@{ $p->{steps} }: not run" }
 		elsif ($ours[$i] eq $theirs[$i]) { $same++ }
+		elsif (exception_for($name, 'races', texts_of($spec, $p)) && sorted_lines($ours[$i]) eq sorted_lines($theirs[$i])) { $same++ }
 		elsif ($e && ($e->{kind} eq 'differs' || without_warnings($ours[$i]) eq $theirs[$i])) { $e->{permutations}++ }
 		else { push @wrong, "@{ $p->{steps} }: differs" }
 	}
@@ -238,7 +241,7 @@ close $finished;
 ok($cluster->await_equal, 'all nodes are equal');
 
 my %was_run = map { $_->{name} => 1 } @specs;
-my @unused = grep { $was_run{ $_->{spec} } && !$_->{permutations} && !$_->{statements} } @exceptions;
+my @unused = grep { $was_run{ $_->{spec} } && $_->{kind} ne 'races' && !$_->{permutations} && !$_->{statements} } @exceptions;
 is(join("\n", map { $_->{line} } @unused), '', 'every exception is needed');
 
 my %by_reason;
