@@ -7,6 +7,9 @@
  * such state that a witness keeps, because a witness must tell clients to go elsewhere
  * (reads/read_only_report.c).  What the row means for sessions is in hooks/database_defaults.c.
  *
+ * A call that all members understand as version 1.3 does leaves a second row.  A database that 1.2 has replicated thus keeps
+ * its behavior until the call is repeated, and the table keeps the columns that the snapshots of 1.2 have.
+ *
  * Every transaction asks, so each process caches the answer, and every change of the table sends a
  * relcache invalidation.  Nobody locks the table against readers: a login reads it.
  */
@@ -26,12 +29,14 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "core/px_table.h"
+#include "base/version.h"
 #include "replicated/database.h"
 #include "roles/replicated.h"
 #include "tables/table.h"
 
 /* PaxosDdlOp.sql of the command. */
 #define TURN_ON "on"
+#define TURN_ON_ALL_KINDS "all"
 #define TURN_OFF "off"
 
 /* The command is shorter than this, and too short to be compressed. */
@@ -41,7 +46,7 @@
 static uint64 invalidations = 1;
 static uint64 loaded_at = 0;
 static Oid cached_relid = InvalidOid;
-static bool cached_answer = false;
+static int cached_rows = 0;
 
 /* While there is no table, any new relation may be it. */
 static void
@@ -51,24 +56,25 @@ invalidate(Datum arg, Oid relid)
 		invalidations++;
 }
 
-static bool
-has_row(Oid relid, Snapshot snapshot)
+static int
+count_rows(Oid relid, Snapshot snapshot)
 {
 	Relation rel = try_table_open(relid, AccessShareLock);
 	SysScanDesc scan;
-	bool found;
+	int rows = 0;
 
 	if (rel == NULL)
-		return false;
+		return 0;
 	scan = systable_beginscan(rel, InvalidOid, false, snapshot, 0, NULL);
-	found = HeapTupleIsValid(systable_getnext(scan));
+	while (HeapTupleIsValid(systable_getnext(scan)))
+		rows++;
 	systable_endscan(scan);
 	table_close(rel, AccessShareLock);
-	return found;
+	return rows;
 }
 
-bool
-paxos_database_replicated(void)
+static int
+current_rows(void)
 {
 	static bool registered = false;
 
@@ -80,16 +86,34 @@ paxos_database_replicated(void)
 		uint64 began_at = invalidations;
 
 		cached_relid = paxos_internal_relid(PAXOS_DATABASE_TABLE);
-		cached_answer = OidIsValid(cached_relid) && has_row(cached_relid, NULL);
+		cached_rows = OidIsValid(cached_relid) ? count_rows(cached_relid, NULL) : 0;
 		loaded_at = began_at;
 	}
-	return cached_answer;
+	return cached_rows;
+}
+
+bool
+paxos_database_replicated(void)
+{
+	return current_rows() > 0;
+}
+
+bool
+paxos_database_replicates_all_kinds(void)
+{
+	return current_rows() > 1;
+}
+
+bool
+paxos_database_can_replicate_all_kinds(void)
+{
+	return paxos_version_reached(PAXOS_VERSION_1_3);
 }
 
 bool
 paxos_database_replicated_in(Snapshot snapshot)
 {
-	return has_row(paxos_database_table(), snapshot);
+	return count_rows(paxos_database_table(), snapshot) > 0;
 }
 
 Oid
@@ -107,9 +131,11 @@ paxos_database_table(void)
 PaxosCommand
 paxos_database_command(bool replicated)
 {
+	char *turn_on = paxos_database_can_replicate_all_kinds() ? TURN_ON_ALL_KINDS : TURN_ON;
+
 	return (PaxosCommand){.kind = PAXOS_COMMAND_DDL,
 						  .u.ddl = {.kind = PAXOS_DDL_REPLICATE,
-									.sql = replicated ? TURN_ON : TURN_OFF,
+									.sql = replicated ? turn_on : TURN_OFF,
 									.schema = "",
 									.owner = ""}};
 }
@@ -139,19 +165,25 @@ paxos_database_apply(const PaxosDdlOp *op, px_slot slot)
 {
 	/* The step of a conversion does not know its slot yet. */
 	Datum since = Int64GetDatum((int64) (slot == PX_OPEN_SLOT ? paxos_shared->applied + 1 : slot));
+	int wanted = strcmp(op->sql, TURN_ON_ALL_KINDS) == 0 ? 2
+				 : strcmp(op->sql, TURN_ON) == 0         ? 1
+														 : 0;
 	bool isnull = false;
+	int rows;
 	Relation rel;
 
-	if (strcmp(op->sql, TURN_ON) != 0)
+	if (wanted == 0)
 	{
 		paxos_replicated_roles_clear();
 		paxos_database_clear();
 		return;
 	}
-	if (has_row(paxos_database_table(), NULL))
+	rows = count_rows(paxos_database_table(), NULL);
+	if (rows >= wanted)
 		return;
 	rel = table_open(paxos_database_table(), RowExclusiveLock);
-	CatalogTupleInsert(rel, heap_form_tuple(RelationGetDescr(rel), &since, &isnull));
+	for (; rows < wanted; rows++)
+		CatalogTupleInsert(rel, heap_form_tuple(RelationGetDescr(rel), &since, &isnull));
 	CacheInvalidateRelcache(rel);
 	table_close(rel, NoLock);
 	CommandCounterIncrement();

@@ -18,7 +18,16 @@ extern Oid paxos_database_table(void);
 /* Is it, as far as this node has applied the log?  Needs a transaction, but takes no snapshot. */
 extern bool paxos_database_replicated(void);
 
-/* Is it in this snapshot? */
+/*
+ * And has version 1.3 or a later one made the call?  Only then do extensions with their tables, large objects, foreign tables and
+ * publications belong to it.
+ */
+extern bool paxos_database_replicates_all_kinds(void);
+
+/* Would a call now have that effect?  It does once no member runs 1.2. */
+extern bool paxos_database_can_replicate_all_kinds(void);
+
+/* Is it replicated in this snapshot? */
 extern bool paxos_database_replicated_in(Snapshot snapshot);
 
 /* The command that turns it on or off. */
