@@ -16,6 +16,10 @@
  * set has another row with its key.  And where a delete and an insert stand for an update,
  * of the primary key too, the old version is finally linked to the new one (apply/row.c).
  *
+ * A TOASTed value that the transaction has not changed is taken from the old version (writeset/kept_values.c).  An
+ * update keeps its pointer, whereas an insert stores it again.  So the first such row that would be deleted and inserted
+ * is updated instead.  That works for one row: all others whose unique values it can take have gone by then.
+ *
  * Nothing here is the set's own fault.  Its constraints were checked where it ran,
  * over rows that, by its certificate, nobody has changed since; an error is this node's
  * (a full disk, or tables that differ from the others') and the slot is tried again.
@@ -65,6 +69,7 @@
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
+#include "utils/snapmgr.h"
 
 #include "apply/find_rows.h"
 #include "apply/new_rows.h"
@@ -74,7 +79,9 @@
 #include "apply/store.h"
 #include "apply/write_set.h"
 #include "base/compat.h"
+#include "base/log_rate.h"
 #include "command/command.h"
+#include "command/kept_value.h"
 #include "feed/record.h"
 #include "keyed/column.h"
 #include "replicated/parts.h"
@@ -95,6 +102,7 @@ typedef enum Action
 
 pg_atomic_uint32 *paxos_apply_progress = NULL;
 
+/* Kept values are those of t->found, and stay valid as long as that. */
 static void
 fill(PaxosApplyTable *t, TupleTableSlot *into, const PaxosSetRow *row)
 {
@@ -114,6 +122,12 @@ fill(PaxosApplyTable *t, TupleTableSlot *into, const PaxosSetRow *row)
 		if (c->attnum > info->natts || !OidIsValid(info->columns[c->attnum - 1].type))
 			elog(ERROR, "a write set names column %d of table \"%s\", which it has not", c->attnum,
 				 RelationGetRelationName(t->rel));
+		if (c->op == PAXOS_VALUE_KEPT && TTS_EMPTY(t->found))
+			elog(ERROR, "a write set keeps a value of a new row of table \"%s\"",
+				 RelationGetRelationName(t->rel));
+		if (c->op == PAXOS_VALUE_KEPT)
+			into->tts_values[c->attnum - 1] =
+				slot_getattr(t->found, c->attnum, &into->tts_isnull[c->attnum - 1]);
 		if (c->isnull)
 			continue;
 		column = &info->columns[c->attnum - 1];
@@ -134,6 +148,10 @@ typedef struct Work
 	bool left[REPLACE_ROW + 1]; /* is there such an action for later? */
 	PaxosRowNotes links;        /* deleted versions that are to be linked to their successors */
 	MemoryContext new_cxt;      /* values of new rows that wait (apply/new_rows.c) */
+
+	/* the row that is updated although its unique values change; or NULL */
+	const PaxosApplyTable *in_place;
+	ItemPointerData in_place_tid;
 } Work;
 
 static void
@@ -144,13 +162,13 @@ become_owner(const Work *w, const PaxosApplyTable *t)
 }
 
 static void
-note(Work *w, Action action)
+note(Work *w, Action action, const TupleTableSlot *found)
 {
 	Size at = w->n_rows++;
 
 	if (action == NOTHING)
 		return;
-	paxos_row_notes_add(&w->actions, w->apply->cxt, (PaxosRowNote){.row = at, .action = action});
+	paxos_row_notes_add(&w->actions, w->apply->cxt, (PaxosRowNote){at, found->tts_tid, action});
 	w->left[action] = true;
 }
 
@@ -333,6 +351,35 @@ record_row(PaxosApplyTable *t, const PaxosSetRow *row, bool found)
 	paxos_change_row(t->table_id, found ? t->found : NULL, present ? t->fresh : NULL);
 }
 
+/*
+ * A row with kept values cannot be stored without its old version.  If that has been deleted for an earlier mention of
+ * the row, all is well.  Otherwise this node has diverged, and must not be stopped for ever by that.
+ */
+static void
+skip_row(const Work *w, const PaxosApplyTable *t)
+{
+	static PaxosLogRate said;
+	const char *name = RelationGetRelationName(t->rel);
+
+	if (!w->left[REPLACE_ROW] && paxos_may_log(&said, name))
+		ereport(WARNING, (errcode(ERRCODE_DATA_CORRUPTED),
+						  errmsg("an updated row of table \"%s\" is missing on this node", name),
+						  errhint("Compare the nodes with paxos_verify().")));
+}
+
+/* For a row whose unique values change.  It is locked as for a delete, as certification expects. */
+static bool
+stays_in_place(Work *w, PaxosApplyTable *t, const PaxosSetRow *row)
+{
+	if (w->in_place == NULL && paxos_row_keeps_values(row))
+	{
+		paxos_apply_lock(t, LockTupleExclusive);
+		w->in_place = t;
+		w->in_place_tid = t->found->tts_tid;
+	}
+	return w->in_place == t && ItemPointerEquals(&w->in_place_tid, &t->found->tts_tid);
+}
+
 /* Deletes the former row with the key if it must go, and stores the new one if nothing can be in its way. */
 static Action
 begin_change(Work *w, PaxosApplyTable *t, const PaxosSetRow *row, bool found)
@@ -361,7 +408,7 @@ begin_change(Work *w, PaxosApplyTable *t, const PaxosSetRow *row, bool found)
 	}
 	if (t->pk == NULL)
 		paxos_find_replaces(t);
-	else if (paxos_keys_unchanged(t->info->keys, t->found, t->fresh))
+	else if (paxos_keys_unchanged(t->info->keys, t->found, t->fresh) || stays_in_place(w, t, row))
 		return UPDATE_ROW;
 	if (t->follower != NULL)
 		paxos_follow_row(t->follower, t->found, t->fresh);
@@ -383,20 +430,26 @@ first_pass(Work *w, const PaxosWriteSet *body)
 
 		if (row->what >= PAXOS_ROW_LOCKED)
 		{
-			note(w, NOTHING);
+			note(w, NOTHING, NULL);
 			continue;
 		}
 		if (t->all_new && row->what == PAXOS_ROW_PRESENT && !t->info->recorded)
 		{
 			add_new_row(w, t, row);
-			note(w, NOTHING);
+			note(w, NOTHING, NULL);
 			continue;
 		}
 		begin_row(w, t);
 		found = find_row(t, row);
+		if (!found && paxos_row_keeps_values(row))
+		{
+			skip_row(w, t);
+			note(w, NOTHING, NULL);
+			continue;
+		}
 		if (t->info->recorded)
 			record_row(t, row, found);
-		note(w, begin_change(w, t, row, found));
+		note(w, begin_change(w, t, row, found), t->found);
 	}
 	for (int i = 0; i < body->n_tables; i++)
 	{
@@ -429,6 +482,9 @@ later_pass(Work *w, const PaxosWriteSet *body, Size at, bool updates)
 		 * as 1.0 and 1.00. */
 		if (!updates && t->pk != NULL && find_row(t, row))
 			continue;
+		if (!updates && paxos_row_keeps_values(row) &&
+			!table_tuple_fetch_row_version(t->rel, &note.tid, SnapshotAny, t->found))
+			elog(ERROR, "a row of a write set vanished");
 		t->replaces = action == REPLACE_ROW;
 		store_row(w, t, row, updates);
 		t->replaces = false;

@@ -6,7 +6,7 @@
  *
  *	command:	u8 version | u8 kind | u8 flags (HEADER_...)
  *				| [16 bytes request id | u64 retention_us] | since format 4 [i64 lease] | body
- *	column:		i16 attnum | u8 op (in keys and rows 0, since format 3 also an expression's)
+ *	column:		i16 attnum | u8 op (in keys and rows 0, since format 3 also an expression's, since 5 a kept value's)
  *				| str, or since format 3 what TEXT_... below stand for
  *	keyed:		i64 table id | u8 verb, + 0x80 for images as records
  *				| 4 lists: key, row, sets, conditions
@@ -47,6 +47,7 @@
 #include "command/bytes.h"
 #include "command/command.h"
 #include "command/compress.h"
+#include "command/kept_value.h"
 
 #define HEADER_REQUEST_ID 0x01
 #define HEADER_LEASE 0x02
@@ -777,6 +778,22 @@ get_new_key(PaxosReader *r, PaxosSetRow *row, const Before *key)
 }
 
 static void
+get_new_values(PaxosReader *r, PaxosSetRow *row, const Before *key)
+{
+	bool may_keep =
+		r->version >= PAXOS_VERSION_1_3 && row->n_key > 0 && row->fate == PAXOS_FATE_SAME_KEY;
+
+	row->row = get_columns(r, &row->n_row, PAXOS_VALUE_GIVEN,
+						   may_keep ? PAXOS_VALUE_KEPT : PAXOS_VALUE_GIVEN, key);
+	for (int i = 0; i < row->n_row; i++)
+	{
+		const PaxosColumn *c = &row->row[i];
+
+		r->bad |= c->op != PAXOS_VALUE_GIVEN && !(c->op == PAXOS_VALUE_KEPT && c->isnull);
+	}
+}
+
+static void
 get_rows(PaxosReader *r, PaxosWriteSet *op)
 {
 	op->n_rows = paxos_get_count(r, 4, SET_ROW_MIN_BYTES);
@@ -793,7 +810,7 @@ get_rows(PaxosReader *r, PaxosWriteSet *op)
 		row->what -= row->fate << ROW_FATE_SHIFT;
 		key.columns = row->key = get_columns(r, &row->n_key, 0, 0, NULL);
 		key.n = row->n_key;
-		row->row = get_columns(r, &row->n_row, 0, 0, &key);
+		get_new_values(r, row, &key);
 		get_new_key(r, row, &key);
 		if (row->table >= op->n_tables || row->what >= PAXOS_ROW_LOCKED + PAXOS_HOLD_READ ||
 			(op->tables[row->table].hold &

@@ -474,7 +474,8 @@ describe_row(Shipping *s, PaxosSetRow *out)
 {
 	memset(out, 0, sizeof(*out));
 	out->what = PAXOS_ROW_PRESENT;
-	return PAXOS_PART_ROW_BYTES + paxos_part_put_row(out, s->rel, s->row, s->output, s->parsed);
+	return PAXOS_PART_ROW_BYTES +
+		   paxos_part_put_row(out, s->rel, s->row, s->output, s->parsed, NULL);
 }
 
 static void

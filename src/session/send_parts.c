@@ -28,6 +28,7 @@
 #include "base/compat.h"
 #include "command/command.h"
 #include "command/compress.h"
+#include "command/kept_value.h"
 #include "command/result.h"
 #include "ddl/trial/trial.h"
 #include "session/send_parts.h"
@@ -169,7 +170,7 @@ check_parsed_text(Relation rel, TupleTableSlot *row, List *arguments)
 
 Size
 paxos_part_put_row(PaxosSetRow *out, Relation rel, TupleTableSlot *row, FmgrInfo *outputs,
-				   List *parsed)
+				   List *parsed, const Bitmapset *kept)
 {
 	TupleDesc desc = row->tts_tupleDescriptor;
 	Size bytes = 0;
@@ -193,8 +194,11 @@ paxos_part_put_row(PaxosSetRow *out, Relation rel, TupleTableSlot *row, FmgrInfo
 			stored += toast_raw_datum_size(value);
 			paxos_row_check_bytes(rel, stored);
 		}
-		bytes += paxos_part_put_column(column, (AttrNumber) (i + 1), outputs, value, isnull);
-		if (!isnull)
+		bytes += paxos_part_put_column(column, (AttrNumber) (i + 1), outputs, value,
+									   isnull || bms_is_member(i + 1, kept));
+		if (bms_is_member(i + 1, kept))
+			column->op = PAXOS_VALUE_KEPT;
+		else if (!isnull)
 			check_value(att, value, column->text);
 		out->n_row++;
 	}

@@ -37,12 +37,13 @@ extern uint64 paxos_part_new_set(void);
 /*
  * A column, or all columns of a row, as they travel, in the current context, by
  * paxos_outputs() of the table; return what they take.  A row that another node might be unable
- * to read or to index raises an error.  'parsed' is paxos_parsed_arguments() of the table.
+ * to read or to index raises an error.  'parsed' is paxos_parsed_arguments() of the table.  The
+ * values of the columns in 'kept' are left out (command/kept_value.h).
  */
 extern Size paxos_part_put_column(PaxosColumn *out, AttrNumber attnum, FmgrInfo *outputs,
 								  Datum value, bool isnull);
 extern Size paxos_part_put_row(PaxosSetRow *out, Relation rel, TupleTableSlot *row,
-							   FmgrInfo *outputs, List *parsed);
+							   FmgrInfo *outputs, List *parsed, const Bitmapset *kept);
 
 /* The same error for a key column of a row that a write set changes, deletes or locks.  It runs no user's function. */
 extern void paxos_part_check_key(const FormData_pg_attribute *att, Datum value, const char *text);

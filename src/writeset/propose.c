@@ -110,6 +110,7 @@
 #include "writeset/capture.h"
 #include "writeset/commit.h"
 #include "writeset/cursor_locks.h"
+#include "writeset/kept_values.h"
 #include "writeset/keyless.h"
 #include "writeset/moved_rows.h"
 #include "writeset/on_commit.h"
@@ -153,6 +154,7 @@ typedef struct OpenTable
 	PaxosNextRow next;
 	PaxosFollower *follower; /* NULL: no column draws from a sequence */
 	Snapshot before;         /* shows the former rows; NULL: their fate is not needed */
+	Snapshot original;       /* paxos_kept_values_snapshot(), once it is needed */
 	TupleTableSlot *former;
 	PaxosRowFate fate;  /* without a primary key: of the row in 'former' */
 	Bitmapset *checked; /* paxos_keyless_checked_columns() */
@@ -185,8 +187,7 @@ open_table(OpenTable *o, const PaxosCapture *set, const PaxosCaptureTable *t, bo
 		o->checked = paxos_keyless_checked_columns(RelationGetDescr(o->rel));
 	if (o->pk != NULL && paxos_moved_rows_possible(t))
 		o->before = paxos_moved_rows_snapshot(set);
-	if (o->pk == NULL || o->before != NULL)
-		o->former = table_slot_create(o->rel, NULL);
+	o->former = table_slot_create(o->rel, NULL);
 	for (int i = 0; i < t->n_key; i++)
 	{
 		Oid op = get_opfamily_member(o->pk->rd_opfamily[i], o->pk->rd_opcintype[i],
@@ -210,8 +211,9 @@ close_table(OpenTable *o)
 		ExecDropSingleTupleTableSlot(o->old);
 	if (o->before != NULL)
 		UnregisterSnapshot(o->before);
-	if (o->former != NULL)
-		ExecDropSingleTupleTableSlot(o->former);
+	if (o->original != NULL)
+		UnregisterSnapshot(o->original);
+	ExecDropSingleTupleTableSlot(o->former);
 	if (o->pk != NULL)
 		index_close(o->pk, NoLock);
 	table_close(o->rel, NoLock);
@@ -306,11 +308,29 @@ describe_fate(PaxosSetRow *out, OpenTable *o, const PaxosCaptureTable *t)
 	return bytes;
 }
 
+/* The columns of o->row that need not be sent. */
+static Bitmapset *
+find_kept_values(const PaxosCapture *set, OpenTable *o, const PaxosCaptureTable *t)
+{
+	Bitmapset *kept = NULL;
+
+	if (!paxos_kept_values_possible(o->row))
+		return NULL;
+	if (o->pk == NULL)
+		return TTS_EMPTY(o->former) ? NULL : paxos_kept_values(set, t, o->rel, o->former, o->row);
+	if (o->original == NULL)
+		o->original = paxos_kept_values_snapshot();
+	if (look_up(o, t, o->original, o->former))
+		kept = paxos_kept_values(set, t, o->rel, o->former, o->row);
+	ExecClearTuple(o->former);
+	return kept;
+}
+
 /* Returns what it takes; the row, if there is one, stands in o->row. */
 static Size
-describe_row(PaxosSetRow *out, OpenTable *o, const PaxosCaptureTable *t,
-			 const PaxosCaptureChange *c)
+describe_row(PaxosSetRow *out, const PaxosCapture *set, OpenTable *o, const PaxosCaptureChange *c)
 {
+	const PaxosCaptureTable *t = &set->tables[c->table];
 	Size bytes = PAXOS_PART_ROW_BYTES;
 
 	memset(out, 0, sizeof(*out));
@@ -318,7 +338,8 @@ describe_row(PaxosSetRow *out, OpenTable *o, const PaxosCaptureTable *t,
 	if (find_row(out, o, t, c, &bytes))
 	{
 		if (c->what < PAXOS_ROW_LOCKED)
-			bytes += paxos_part_put_row(out, o->rel, o->row, o->output, o->parsed);
+			bytes += paxos_part_put_row(out, o->rel, o->row, o->output, o->parsed,
+										find_kept_values(set, o, t));
 	}
 	else if (c->what < PAXOS_ROW_LOCKED)
 		out->what = PAXOS_ROW_GONE;
@@ -463,13 +484,13 @@ add_row(Sending *s, const PaxosCaptureChange *c)
 	if (o->pk == NULL && !paxos_keyless_fetch(o->rel, s->versions, c, o->former, o->row, &o->fate))
 		return;
 	old = MemoryContextSwitchTo(s->rows.cxt);
-	bytes = describe_row(&row, o, t, c);
+	bytes = describe_row(&row, s->set, o, c);
 	paxos_part_check_row(o->rel, o->row, bytes);
 	if (!paxos_part_has_room(&s->rows, bytes))
 	{
 		/* what has been described goes with the memory of those sent before it */
 		send_rows(s);
-		bytes = describe_row(&row, o, t, c);
+		bytes = describe_row(&row, s->set, o, c);
 	}
 	if (o->follower != NULL && row.what == PAXOS_ROW_PRESENT)
 		paxos_follow_inserted(o->follower, o->row);

@@ -18,6 +18,7 @@
 #include "base/version.h"
 #include "command/command.h"
 #include "command/compress.h"
+#include "command/kept_value.h"
 #include "command/result.h"
 #include "server.h"
 
@@ -476,6 +477,16 @@ test_commands(void)
 	c = set_command();
 	c.u.set.rows[1].n_key = 0;
 	ok(refuses(&c), "a row without a key is refused");
+	c = set_command();
+	c.u.set.rows[0].row[2].op = PAXOS_VALUE_KEPT;
+	bytes = paxos_command_encode(&c, &len);
+	ok(paxos_command_decode(bytes, len, &back) && paxos_row_keeps_values(&back.u.set.rows[0]),
+	   "a row can keep a value");
+	c.u.set.rows[0].fate = PAXOS_FATE_DELETED;
+	ok(refuses(&c), "but not that of a deleted row");
+	c = set_command();
+	c.u.set.rows[0].row[1].op = PAXOS_VALUE_KEPT;
+	ok(refuses(&c), "a kept value with a text is refused");
 
 	c = keyed_command();
 	c.u.keyed.n_key = 0;

@@ -40,6 +40,12 @@ for my $case ([qw(old new 1)], [qw(new old 2)])
 	victim_is($later, "a deadlock that the $case->[1] node closes has one victim", $earlier, $later);
 }
 
+# Only 1.3 can read a write set that leaves out a value.
+$new->sql(q{CREATE TABLE page (id int PRIMARY KEY, views int, body text) USING paxos;
+	INSERT INTO page SELECT 1, 0, string_agg(md5(i::text), '') FROM generate_series(1, 1000) i});
+$new->sql('BEGIN; UPDATE page SET views = 1; COMMIT');
+is($old->sql_after_barrier('SELECT views, length(body) FROM page'), '1|32000', 'the old node gets an unchanged TOASTed value');
+
 $session{new}->query('BEGIN; ' . book(3));
 $old->restart_with(undef);
 $c->await_followers;
