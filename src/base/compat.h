@@ -481,4 +481,32 @@ paxos_have_free_procs(int n)
 #define PaxosCheckIsEnforced(check) true
 #endif
 
+/* A logical message, and the state of a subscribed table. */
+#if PG_VERSION_NUM >= 170000
+#define PaxosLogMessage(prefix, content, len, transactional) \
+	LogLogicalMessage(prefix, content, len, transactional, false)
+#define PaxosSubscribeTable(subscription, relid, state, lsn) \
+	AddSubscriptionRelState(subscription, relid, state, lsn, true)
+#else
+#define PaxosLogMessage LogLogicalMessage
+#define PaxosSubscribeTable AddSubscriptionRelState
+#endif
+#if PG_VERSION_NUM >= 180000
+#define PaxosSetSubscribedState(subscription, relid, state, lsn) \
+	UpdateSubscriptionRelState(subscription, relid, state, lsn, false)
+#else
+#define PaxosSetSubscribedState UpdateSubscriptionRelState
+#endif
+
+/* Marks a replication slot as one that has lost its WAL, before its restart_lsn is cleared. */
+#if PG_VERSION_NUM >= 160000
+#define PaxosSlotMarkLost(slot) ((slot)->data.invalidated = RS_INVAL_WAL_REMOVED)
+#define PaxosSlotIsLost(slot) ((slot)->data.invalidated != RS_INVAL_NONE)
+#define PaxosIsParallelSubscriber() IsLogicalParallelApplyWorker()
+#else
+#define PaxosSlotMarkLost(slot) ((slot)->data.invalidated_at = Max((slot)->data.restart_lsn, 1))
+#define PaxosSlotIsLost(slot) ((slot)->data.invalidated_at != InvalidXLogRecPtr)
+#define PaxosIsParallelSubscriber() false
+#endif
+
 #endif /* PAXOS_COMPAT_H */

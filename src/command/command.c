@@ -23,7 +23,7 @@
  *				| u16 count * step | u32 count * (str channel | str payload)
  *	step:		u8 0 | tables | rows, or u8 1 | ddl, or u8 2 | tables | u32 first part | u32 last
  *	tables:		u16 count * (i64 table id | u16 hold)
- *	rows:		u32 count * (u16 table | u8 what | list key | list row)
+ *	rows:		u32 count * (u16 table | u8 what | list key | list row | since format 5 [u64 old version | u64 new])
  *	part:		u64 number of the parts | u32 which | set
  *				or, since format 4, with HEADER_FRAGMENT: u64 | u32 | u32 first fragment | u32 length | bytes
  *
@@ -55,6 +55,7 @@
 
 #define KEYED_AS_RECORD 0x80
 #define ROW_FATE_SHIFT 6  /* from version 4 on, the fate is in the top bits of PaxosSetRow.what */
+#define ROW_VERSIONS 0x20 /* from version 5 on, in the same byte */
 #define KEYED_SIGNED 0x40 /* from version 4 on: 'role' and 'acts_for' follow, 8 bytes each */
 
 /*
@@ -87,8 +88,9 @@ StaticAssertDecl(MAX_CONDITIONS <= PG_UINT16_MAX, "a list's length has two bytes
 #define STEP_DDL 1
 #define STEP_PARTS 2
 
-/* what a table's part in a set can be, before format 3 */
+/* what a table's part in a set can be, before format 3 and before format 5 */
 #define TABLE_ALL_2 0x1ff
+#define TABLE_ALL_4 0x7ff
 
 /*
  * ---- writing ----
@@ -391,13 +393,20 @@ put_rows(StringInfo buf, const PaxosWriteSet *op)
 	{
 		const PaxosSetRow *row = &op->rows[i];
 		Before key = {row->n_key, row->key, NULL};
+		bool has_versions = row->old_version != 0 || row->new_version != 0;
 
 		paxos_put_uint(buf, row->table, 2);
-		paxos_put_uint(buf, row->what | row->fate << ROW_FATE_SHIFT, 1);
+		paxos_put_uint(
+			buf, row->what | row->fate << ROW_FATE_SHIFT | (has_versions ? ROW_VERSIONS : 0), 1);
 		put_columns(buf, row->n_key, row->key, NULL);
 		put_columns(buf, row->n_row, row->row, &key);
 		if (row->fate == PAXOS_FATE_NEW_KEY)
 			put_columns(buf, row->n_key, row->new_key, &key);
+		if (has_versions)
+		{
+			paxos_put_uint(buf, row->old_version, 8);
+			paxos_put_uint(buf, row->new_version, 8);
+		}
 	}
 }
 
@@ -751,7 +760,9 @@ get_keys(PaxosReader *r, int *n)
 static void
 get_tables(PaxosReader *r, PaxosWriteSet *op)
 {
-	uint16 all = r->version < PAXOS_VERSION_STEPS ? TABLE_ALL_2 : PAXOS_TABLE_ALL;
+	uint16 all = r->version < PAXOS_VERSION_STEPS ? TABLE_ALL_2
+				 : r->version < PAXOS_VERSION_1_3 ? TABLE_ALL_4
+												  : PAXOS_TABLE_ALL;
 
 	op->n_tables = paxos_get_count(r, 2, 8 + 2);
 	op->tables = palloc(sizeof(PaxosSetTable) * Max(op->n_tables, 1));
@@ -793,6 +804,33 @@ get_new_values(PaxosReader *r, PaxosSetRow *row, const Before *key)
 	}
 }
 
+static bool
+is_extra_row(const PaxosSetRow *row, int version)
+{
+	return version >= PAXOS_VERSION_1_3 && row->n_key == 0 &&
+		   ((row->what == PAXOS_ROW_MESSAGE && row->n_row == PAXOS_MESSAGE_COLUMNS) ||
+			(row->what == PAXOS_ROW_PROGRESS && row->n_row == PAXOS_PROGRESS_COLUMNS));
+}
+
+static bool
+is_row_of_table(const PaxosSetRow *row, const PaxosWriteSet *op, int version)
+{
+	bool for_feed = row->what == PAXOS_ROW_FEED_GONE || row->what == PAXOS_ROW_FEED_PRESENT;
+	uint16 needed = PaxosRowIsLock(row->what) ? PAXOS_TABLE_LOCKED : PAXOS_TABLE_CHANGED;
+
+	if (row->what >= PAXOS_ROW_LOCKED && !PaxosRowIsLock(row->what) && !for_feed)
+		return false;
+	if (for_feed || row->old_version != 0 || row->new_version != 0)
+		needed |= PAXOS_TABLE_IN_ORDER;
+	if (row->table >= op->n_tables || (op->tables[row->table].hold & needed) != needed)
+		return false;
+	if (row->what != PAXOS_ROW_PRESENT && row->what != PAXOS_ROW_FEED_PRESENT)
+		return row->n_key > 0 && row->n_row == 0;
+
+	/* Only a new row of a table without columns has no values. */
+	return row->n_row > 0 || (row->n_key == 0 && version >= PAXOS_VERSION_1_2);
+}
+
 static void
 get_rows(PaxosReader *r, PaxosWriteSet *op)
 {
@@ -802,26 +840,29 @@ get_rows(PaxosReader *r, PaxosWriteSet *op)
 	{
 		PaxosSetRow *row = &op->rows[i];
 		Before key = {0};
+		bool has_versions;
 
 		row->table = (uint16) paxos_get_uint(r, 2);
 		row->what = (uint8) paxos_get_uint(r, 1);
 		row->fate = r->version >= PAXOS_VERSION_1_2 ? (PaxosRowFate) (row->what >> ROW_FATE_SHIFT)
 													: PAXOS_FATE_SAME_KEY;
 		row->what -= row->fate << ROW_FATE_SHIFT;
+		has_versions = (row->what & ROW_VERSIONS) != 0;
+		row->what &= ~ROW_VERSIONS;
 		key.columns = row->key = get_columns(r, &row->n_key, 0, 0, NULL);
 		key.n = row->n_key;
 		get_new_values(r, row, &key);
 		get_new_key(r, row, &key);
-		if (row->table >= op->n_tables || row->what >= PAXOS_ROW_LOCKED + PAXOS_HOLD_READ ||
-			(op->tables[row->table].hold &
-			 (row->what < PAXOS_ROW_LOCKED ? PAXOS_TABLE_CHANGED : PAXOS_TABLE_LOCKED)) == 0 ||
-			(row->n_key == 0 && row->what != PAXOS_ROW_PRESENT) ||
-			(row->n_row > 0 && row->what != PAXOS_ROW_PRESENT))
-			r->bad = true;
-
-		/* Only a new row of a table without columns has no values. */
-		if (row->what == PAXOS_ROW_PRESENT && row->n_row == 0)
-			r->bad |= row->n_key > 0 || r->version < PAXOS_VERSION_1_2;
+		if (has_versions)
+		{
+			row->old_version = paxos_get_uint(r, 8);
+			row->new_version = paxos_get_uint(r, 8);
+			r->bad |=
+				(row->old_version == 0 && row->new_version == 0) || row->what >= PAXOS_ROW_LOCKED;
+		}
+		if (!r->bad)
+			r->bad = !(row->table == PAXOS_NO_TABLE ? is_extra_row(row, r->version)
+													: is_row_of_table(row, op, r->version));
 	}
 }
 
@@ -917,13 +958,15 @@ get_set(PaxosReader *r, PaxosWriteSet *op, uint32 number)
 	get_notifications(r, op);
 }
 
-/* From version 4 on, a set may consist of notifications. */
+/* From version 4 on, a set may consist of notifications, and from version 5 on of rows without a table. */
 static bool
 is_empty_set(const PaxosWriteSet *op, int version)
 {
 	bool notifies = op->n_notifications > 0 || op->first_notifying > 0;
+	bool has_rows = version >= PAXOS_VERSION_1_3 && (op->n_rows > 0 || op->first_part > 0);
 
-	return op->n_tables == 0 && !PaxosSetDefines(op) && !(notifies && version >= PAXOS_VERSION_1_2);
+	return op->n_tables == 0 && !has_rows && !PaxosSetDefines(op) &&
+		   !(notifies && version >= PAXOS_VERSION_1_2);
 }
 
 static void

@@ -338,7 +338,13 @@ typedef enum PaxosHold
  * there before, and each comes once.
  */
 #define PAXOS_TABLE_NEW_ROWS 0x400
-#define PAXOS_TABLE_ALL 0x7ff
+
+/*
+ * (Since format 5) The set has each change of its rows, in the order in which they were made, instead of their net effect
+ * (logical/in_order.c).  The key of an update is the one before it.
+ */
+#define PAXOS_TABLE_IN_ORDER 0x800
+#define PAXOS_TABLE_ALL 0xfff
 
 /* A table with no other part has nothing done to it. */
 #define PAXOS_TABLE_ONLY_READ (PAXOS_TABLE_READ | PAXOS_TABLE_LOOKED_UP)
@@ -354,6 +360,19 @@ typedef struct PaxosSetTable
 #define PAXOS_ROW_GONE 0
 #define PAXOS_ROW_PRESENT 1
 #define PAXOS_ROW_LOCKED 2
+#define PaxosRowIsLock(what) \
+	((what) >= PAXOS_ROW_LOCKED && (what) < PAXOS_ROW_LOCKED + PAXOS_HOLD_READ)
+
+/* From version 5 on.  The net effect on a row of a table with PAXOS_TABLE_IN_ORDER, only for its change feed. */
+#define PAXOS_ROW_FEED_GONE 8
+#define PAXOS_ROW_FEED_PRESENT 9
+
+/* From version 5 on.  These have no table and no key; their columns are numbered from 1 (logical/apply.h). */
+#define PAXOS_ROW_MESSAGE 10
+#define PAXOS_ROW_PROGRESS 11
+#define PAXOS_MESSAGE_COLUMNS 3
+#define PAXOS_PROGRESS_COLUMNS 7
+#define PAXOS_NO_TABLE PG_UINT16_MAX
 
 /* From version 4 on: what has become of the row that had the key before, if there was one. */
 typedef enum PaxosRowFate
@@ -374,6 +393,10 @@ typedef struct PaxosSetRow
 	PaxosColumn *row;
 	PaxosRowFate fate;
 	PaxosColumn *new_key; /* n_key columns, for PAXOS_FATE_NEW_KEY */
+
+	/* With PAXOS_TABLE_IN_ORDER and no primary key: names of versions that the set creates and changes again; or 0. */
+	uint64 old_version;
+	uint64 new_version;
 } PaxosSetRow;
 
 /* What a transaction notifies of (notify/apply.c). */

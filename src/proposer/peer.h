@@ -89,6 +89,9 @@ typedef struct PaxosPeer
 	int failures;      /* since the last time it was UP for a while */
 	px_usec up_at;     /* when it was UP last */
 
+	bool decodes;        /* its wal_level is logical, as it has answered the last greeting */
+	px_usec reported_up; /* 'up_at' when it was told the same of this node (logical/decoding.c) */
+
 	bool told_up;   /* UP has been reported and DOWN has not */
 	bool tell_down; /* DOWN is owed */
 

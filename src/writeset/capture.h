@@ -156,6 +156,9 @@ typedef struct PaxosCaptureChange
 	char *bytes;
 } PaxosCaptureChange;
 
+/* A further 'what': one change, by a PaxosOrderedChange (logical/in_order.h). */
+#define PAXOS_CAPTURED_IN_ORDER 0x80
+
 /* Since when a bit of a table's 'hold' or 'rows' is set: it goes with that savepoint. */
 typedef struct PaxosCaptureTaken
 {
@@ -205,6 +208,7 @@ typedef struct PaxosCapture
 {
 	MemoryContext cxt;
 	MemoryContext row_cxt; /* reset after each row */
+	bool in_order;         /* each change is also captured by itself, for logical decoding */
 	int n_tables;
 	int tables_room;
 	PaxosCaptureTable *tables;

@@ -488,6 +488,28 @@ test_commands(void)
 	c.u.set.rows[0].row[1].op = PAXOS_VALUE_KEPT;
 	ok(refuses(&c), "a kept value with a text is refused");
 
+	c = set_command();
+	c.u.set.rows[0].new_version = 5;
+	ok(refuses(&c), "a version's name is refused in a table that is not in order");
+	c.u.set.tables[0].hold |= PAXOS_TABLE_IN_ORDER;
+	bytes = paxos_command_encode(&c, &len);
+	ok(paxos_command_decode(bytes, len, &back) && back.u.set.rows[0].new_version == 5 &&
+		   back.u.set.rows[0].what == PAXOS_ROW_PRESENT,
+	   "and kept in one that is");
+	c = set_command();
+	c.u.set.rows[0].what = PAXOS_ROW_FEED_PRESENT;
+	ok(refuses(&c), "a row for a feed is refused in a table that is not in order");
+	c.u.set.rows[0].what = PAXOS_ROW_MESSAGE;
+	ok(refuses(&c), "a message with a table is refused");
+	c.u.set.rows[0].table = PAXOS_NO_TABLE;
+	c.u.set.rows[0].n_key = 0;
+	c.u.set.rows[0].n_row = PAXOS_MESSAGE_COLUMNS;
+	bytes = paxos_command_encode(&c, &len);
+	ok(paxos_command_decode(bytes, len, &back) && back.u.set.rows[0].what == PAXOS_ROW_MESSAGE,
+	   "a message is a row without a table");
+	c.u.set.rows[0].n_row--;
+	ok(refuses(&c), "one that lacks a column is refused");
+
 	c = keyed_command();
 	c.u.keyed.n_key = 0;
 	ok(refuses(&c), "an operation without a key is refused");
