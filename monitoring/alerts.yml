@@ -4,7 +4,7 @@ groups:
   - name: paxos_ext
     rules:
       - alert: PaxosAlarm
-        expr: paxos_alarm_raised{alarm!~"member unreachable|member unfit|no failure tolerated|login failed"} > 0
+        expr: paxos_alarm_raised{alarm!~"member unreachable|member unfit|no failure tolerated|login failed|draining"} > 0
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} has the alarm "{{ $labels.alarm }}"'

@@ -28,6 +28,8 @@
 #include "ddl/bindings/explicit_operators.h"
 #include "deadlocks/session.h"
 #include "deadlocks/wait_exchange.h"
+#include "drain/clients.h"
+#include "drain/state.h"
 #include "feed/change_wait.h"
 #include "guard/logical_target.h"
 #include "guard/own_reads.h"
@@ -148,6 +150,8 @@ shmem_request(void)
 		RequestAddinShmemSpace(paxos_jobs_shmem_size());
 		RequestAddinShmemSpace(paxos_mailbox_shmem_size());
 		RequestAddinShmemSpace(paxos_fitness_shmem_size());
+		RequestAddinShmemSpace(paxos_drain_state_shmem_size());
+		RequestAddinShmemSpace(paxos_drain_clients_shmem_size());
 		RequestAddinShmemSpace(paxos_running_shmem_size());
 		RequestAddinShmemSpace(paxos_lock_manager_shmem_size());
 		RequestAddinShmemSpace(paxos_kept_shmem_size());
@@ -181,6 +185,8 @@ attach(void)
 	paxos_jobs_shmem_init();
 	paxos_mailbox_shmem_init();
 	paxos_fitness_shmem_init();
+	paxos_drain_state_shmem_init();
+	paxos_drain_clients_shmem_init();
 	paxos_running_shmem_init();
 	paxos_lock_manager_shmem_init();
 	paxos_kept_shmem_init();

@@ -30,6 +30,7 @@
 #include "base/confidential.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "drain/state.h"
 #include "reads/staleness.h"
 #include "session/fitness.h"
 #include "session/wait.h"
@@ -77,6 +78,8 @@ why_no_member(void)
 		return psprintf("The node is in %s of this server.", paxos_databases_text());
 	if (paxos_witness)
 		return "This node is a witness.";
+	if (paxos_is_draining())
+		return "This node is draining.";
 	if (paxos_alarm_highest(PAXOS_ALARM_DIVERGENCE) != 0)
 		return "The rows of this node differ from those of the others.";
 	return NULL;

@@ -40,7 +40,9 @@
 #include "acceptor/log.h"
 #include "acceptor/node.h"
 #include "acceptor/node_row.h"
+#include "admin/form.h"
 #include "admin/form_node.h"
+#include "admin/member_change.h"
 #include "base/error.h"
 #include "base/hold_off.h"
 #include "base/own_objects.h"
@@ -152,9 +154,22 @@ usable_end(px_slot applied)
 	}
 }
 
+/* paxos_alter_member() would come too late: a node cannot lead unless it reaches itself at its address. */
+static void
+change_member(PaxosMember *self, const char *conninfo, const char *name)
+{
+	static const PaxosMemberList nobody;
+
+	paxos_form_check_conninfo(1, conninfo);
+	paxos_members_check_name(&nobody, self, name);
+	strlcpy(self->conninfo, conninfo, sizeof(self->conninfo));
+	strlcpy(self->name, name, sizeof(self->name));
+}
+
 /*
  * paxos_recover_from_majority_loss(accept_loss boolean DEFAULT false,
  *									OUT cluster uuid, OUT applied bigint, OUT kept bigint)
+ * paxos.recover_as(accept_loss boolean, conninfo text, name text, ...)
  */
 Datum
 paxos_recover_from_majority_loss(PG_FUNCTION_ARGS)
@@ -211,6 +226,9 @@ paxos_recover_from_majority_loss(PG_FUNCTION_ARGS)
 								"most advanced survivor, call "
 								"paxos_recover_from_majority_loss(accept_loss => true).")));
 
+	if (PG_NARGS() > 1)
+		change_member(&self, text_to_cstring(PG_GETARG_TEXT_PP(1)),
+					  text_to_cstring(PG_GETARG_TEXT_PP(2)));
 	record_former_members(row.node_id);
 	cut_log(kept + 1);
 	leap();

@@ -126,6 +126,7 @@ static const struct
 	[PAXOS_ALARM_HELD_UP] =
 		{"held up",
 		 "End the process or transaction that holds the locks.  To end a command, call paxos_fail_command(), or paxos_resync() if another member has applied it."},
+	[PAXOS_ALARM_DRAINING] = {"draining", "Restart the server, or call paxos_undrain()."},
 };
 
 const char *
@@ -169,10 +170,12 @@ paxos_alarm_raise(PaxosAlarmKind kind, px_slot subject, const char *detail)
 		strlcpy(a->detail, detail, length + 1);
 	LWLockRelease(paxos_integrity_lock);
 
+	/* Whoever drains a node needs no warning of that. */
 	if (fresh)
-		ereport(WARNING, (errhidestmt(true), errhidecontext(true),
-						  errmsg("paxos: alarm \"%s\": %s", kinds[kind].name, detail),
-						  errhint("%s", kinds[kind].hint)));
+		ereport(kind == PAXOS_ALARM_DRAINING ? LOG : WARNING,
+				(errhidestmt(true), errhidecontext(true),
+				 errmsg("paxos: alarm \"%s\": %s", kinds[kind].name, detail),
+				 errhint("%s", kinds[kind].hint)));
 }
 
 /* How many were there. */

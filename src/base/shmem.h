@@ -65,7 +65,8 @@ typedef enum PaxosAlarmKind
 	PAXOS_ALARM_UNREACHABLE,
 	PAXOS_ALARM_LOGIN,
 	PAXOS_ALARM_NO_TOLERANCE,
-	PAXOS_ALARM_HELD_UP
+	PAXOS_ALARM_HELD_UP,
+	PAXOS_ALARM_DRAINING
 } PaxosAlarmKind;
 
 /* The library that orders text, beside the one the indexes were built with. */

@@ -191,6 +191,12 @@ keeps_locks(const px_lock_peer *peer)
 			peer->read_at <= peer->fit_at);
 }
 
+static bool
+is_draining(const px_lock_peer *peer)
+{
+	return (peer->flags & PX_LOCK_STATUS_DRAINING) != 0;
+}
+
 static void
 judge_peers(px_lock_appointer *a, const px_lock_view *view, px_usec now)
 {
@@ -207,6 +213,8 @@ judge_peers(px_lock_appointer *a, const px_lock_view *view, px_usec now)
 		px_fitness_excuse(&peer->fitness, now - a->ticked_at - elapsed_us, now);
 		px_fitness_judge(&peer->fitness, &a->limits, other_fit_voters(a, peer) < majority,
 						 elapsed_us, now);
+		if (is_draining(peer) && peer->fitness.grade == PX_FIT)
+			peer->fitness.grade = PX_FIT_BUT_SLOW;
 		if (px_is_fit(peer->fitness.grade))
 			peer->fit_at = now;
 		member = peer->node == a->self || keeps_locks(peer);
@@ -252,8 +260,10 @@ px_lock_appointer_prefers(const px_lock_appointer *a, px_node node)
 		if (peer->voter && peer->node == node)
 			other = peer;
 	}
-	if (other == NULL)
+	if (other == NULL || (is_draining(other) && px_is_fit(own)))
 		return false;
+	if (is_draining(&a->peers[0]))
+		return px_is_fit(other->fitness.grade);
 	if (2 * n_bad > n_voters)
 		return has_bad_contact(a, other);
 	return px_is_fit(other->fitness.grade) && other->fitness.grade < own;

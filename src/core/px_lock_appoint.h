@@ -49,6 +49,7 @@ typedef enum px_lock_message_kind
 #define PX_LOCK_STATUS_BEHIND 0x08   /* it has not applied what it should have */
 #define PX_LOCK_STATUS_BAD_LINK 0x10 /* it has lately failed to reach a fit node */
 #define PX_LOCK_STATUS_MAJORITY 0x20 /* it is connected to a majority of the voters */
+#define PX_LOCK_STATUS_DRAINING 0x40 /* it is about to stop, and wants no role */
 
 typedef struct px_lock_message
 {
@@ -78,6 +79,7 @@ typedef struct px_lock_view
 	px_usec timeout_us; /* a node that is silent for so long loses its locks */
 	px_usec lag_us;     /* and one that stalls or lags for so long; 0: never */
 	px_usec heartbeat_us;
+	bool draining; /* this node is about to stop */
 	const px_config *config;
 	int n_connected; /* members that this node is connected to, including itself */
 	px_node connected[PX_MAX_MEMBERS];
@@ -137,7 +139,7 @@ extern void px_lock_appointer_hear(px_lock_appointer *a, px_node from, const px_
 extern void px_lock_appointer_tick(px_lock_appointer *a, const px_lock_view *view, px_usec late_us,
 								   px_usec now);
 
-/* Is the leader itself in trouble, and would this node do better? */
+/* Is the leader itself draining or in trouble, and would this node do better? */
 extern bool px_lock_appointer_prefers(const px_lock_appointer *a, px_node node);
 
 #endif /* PX_LOCK_APPOINT_H */

@@ -62,6 +62,7 @@ struct px_locks
 	px_usec timeout_us;
 	px_node leader;
 	bool reaches_majority;
+	bool draining;
 
 	px_roster roster;
 	px_roster next_roster; /* the ratings since the last appointment */
@@ -658,6 +659,7 @@ send_status(px_locks *l, px_node leader, const px_lock *asked)
 						  (l->lost ? PX_LOCK_STATUS_LOST : 0) |
 						  (l->applied < asked->slot ? PX_LOCK_STATUS_BEHIND : 0) |
 						  (l->now < l->bad_link_until ? PX_LOCK_STATUS_BAD_LINK : 0) |
+						  (l->draining ? PX_LOCK_STATUS_DRAINING : 0) |
 						  (l->reaches_majority ? PX_LOCK_STATUS_MAJORITY : 0)}};
 
 	if (leader == l->self)
@@ -845,6 +847,7 @@ px_locks_tick(px_locks *l, const px_lock_view *view)
 	l->tick_at = l->now + interval_us * 3 / 4 + px_random(&l->random) % (interval_us / 2 + 1);
 	l->timeout_us = view->timeout_us;
 	l->leader = view->leader;
+	l->draining = view->draining;
 
 	/* Its report then covers the commits of nodes that have failed since. */
 	l->committed = px_max64(l->committed, view->chosen);

@@ -76,8 +76,8 @@
  * computed before the session has a database, and so without
  * pg_database_owner, and before it listens for changes of memberships.
  */
-static bool
-role_belongs(Oid role, Oid to)
+bool
+paxos_role_belongs(Oid role, Oid to)
 {
 	List *roles = list_make1_oid(role);
 	bool found = false;
@@ -225,7 +225,7 @@ paxos_reserve_admit(const Port *port)
 		return;
 	is_superuser = superuser_arg(role);
 	if (paxos_client_claims_node() &&
-		(is_superuser || role_belongs(role, get_role_oid(PAXOS_PEER_ROLE, true))))
+		(is_superuser || paxos_role_belongs(role, get_role_oid(PAXOS_PEER_ROLE, true))))
 		paxos_client_confirm_node();
 	is_node = paxos_client_has_node_slot();
 	paxos_hold_off_note_client(is_node);
@@ -252,7 +252,7 @@ paxos_reserve_admit(const Port *port)
 
 	if (is_superuser)
 		leave_free = for_server + for_nodes;
-	else if (PaxosRoleReserved > 0 && role_belongs(role, PAXOS_ROLE_OF_RESERVED))
+	else if (PaxosRoleReserved > 0 && paxos_role_belongs(role, PAXOS_ROLE_OF_RESERVED))
 		leave_free = for_server + for_nodes + PaxosSuperuserReserved;
 	if (paxos_have_free_procs(leave_free))
 		return;

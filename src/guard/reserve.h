@@ -11,4 +11,7 @@
 /* After a successful authentication: FATAL if the connection would take one that is kept for nodes. */
 extern void paxos_reserve_admit(const Port *port);
 
+/* Is the role this one, or a member of it?  Works during authentication. */
+extern bool paxos_role_belongs(Oid role, Oid to);
+
 #endif /* PAXOS_GUARD_RESERVE_H */

@@ -31,6 +31,7 @@
 #include "ddl/origin/check_connection.h"
 #include "ddl/trial/subject.h"
 #include "deadlocks/session.h"
+#include "drain/clients.h"
 #include "feed/owner_rows.h"
 #include "gate/index_function.h"
 #include "gate/inlining.h"
@@ -91,6 +92,7 @@ before_handlers(void)
 {
 	if (paxos_n_clusters > 1)
 		paxos_cluster_choose();
+	paxos_drain_before_statement();
 	paxos_database_defaults_update();
 }
 
@@ -355,8 +357,10 @@ authenticated(Port *port, int status)
 	if (previous.authenticated != NULL)
 		previous.authenticated(port, status);
 	paxos_cancel_note_client();
-	if (status == STATUS_OK)
-		paxos_reserve_admit(port);
+	if (status != STATUS_OK)
+		return;
+	paxos_reserve_admit(port);
+	paxos_drain_admit(port);
 }
 
 static void

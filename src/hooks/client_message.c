@@ -13,7 +13,7 @@
  * If the work fails (a timeout, a cancel, no majority), the request must not be executed.  Its messages
  * are skipped, and the error is its answer.
  *
- * Owns: these two moments.  The work is that of ddl/origin/propagate.c, leases/connection_lock.c,
+ * Owns: these two moments.  The work is that of ddl/origin/propagate.c, drain/clients.c, leases/connection_lock.c,
  * reads/read_only_report.c and reads/transparent_read.c.  Sessions that use none of them await their
  * messages in PostgreSQL.
  *
@@ -35,6 +35,7 @@
 
 #include "base/compat.h"
 #include "ddl/origin/propagate.h"
+#include "drain/clients.h"
 #include "hooks/client_message.h"
 #include "leases/connection_lock.h"
 #include "net/client_input.h"
@@ -223,6 +224,8 @@ flush(void)
 	bool ready = says_ready;
 
 	says_ready = false;
+	if (ready)
+		paxos_drain_after_request();
 	if (ready && !between_requests &&
 		(paxos_connection_lock_is_used() || paxos_transparent_awaits_requests()))
 		work_between_requests();

@@ -74,6 +74,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/worker.h"
+#include "drain/state.h"
 #include "net/connection.h"
 #include "proposer/configure.h"
 #include "proposer/core_events.h"
@@ -495,7 +496,7 @@ publish_status(PaxosLife *life)
 		promote_joiners(life, &view);
 }
 
-/* A leader that is slow or unfit hands over.  The others have been told of its grade at an earlier tick. */
+/* A leader that is slow, unfit or draining hands over.  The others have been told of its grade at an earlier tick. */
 static void
 make_room_if_unfit(PaxosLife *life)
 {
@@ -513,11 +514,9 @@ make_room_if_unfit(PaxosLife *life)
 	}
 	if (best == NULL)
 		return;
-	ereport(
-		LOG,
-		(errmsg(
-			"paxos: this node lags, is slow or cannot be reached, and hands leadership to node %u",
-			best->node)));
+	ereport(LOG, (errmsg("paxos: this node %s, and hands leadership to node %u",
+						 paxos_is_draining() ? "is draining" : "lags, is slow or cannot be reached",
+						 best->node)));
 	life->make_room_at = life->now + MAKE_ROOM_TIMEOUTS * election_timeout_us();
 	paxos_step_simple(life, PX_EV_TRANSFER, best->node);
 }
@@ -536,6 +535,7 @@ tick_row_locks(PaxosLife *life)
 						  .timeout_us = election_timeout_us(),
 						  .lag_us = (px_usec) paxos_lag_timeout_ms * 1000,
 						  .heartbeat_us = (px_usec) paxos_heartbeat_interval_ms * 1000,
+						  .draining = paxos_is_draining(),
 						  .config = &life->config};
 	if (life->ready)
 	{

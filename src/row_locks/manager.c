@@ -294,6 +294,17 @@ paxos_lock_manager_install(void)
 
 /* ---- monitoring ---- */
 
+px_node
+paxos_lock_manager_node(void)
+{
+	px_node manager;
+
+	LWLockAcquire(manager_lock, LW_SHARED);
+	manager = shared->node != 0 ? px_locks_manager(core()) : 0;
+	LWLockRelease(manager_lock);
+	return manager;
+}
+
 /* paxos.row_lock_manager() */
 Datum
 paxos_row_lock_manager(PG_FUNCTION_ARGS)
@@ -301,9 +312,7 @@ paxos_row_lock_manager(PG_FUNCTION_ARGS)
 	px_node manager;
 
 	paxos_require_database();
-	LWLockAcquire(manager_lock, LW_SHARED);
-	manager = shared->node != 0 ? px_locks_manager(core()) : 0;
-	LWLockRelease(manager_lock);
+	manager = paxos_lock_manager_node();
 	if (manager == 0)
 		PG_RETURN_NULL();
 	PG_RETURN_INT32(manager);

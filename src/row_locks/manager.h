@@ -41,6 +41,9 @@ extern bool paxos_lock_manager_wants_tick(void);
 extern px_usec paxos_lock_manager_tick(const px_lock_view *view);
 extern bool paxos_lock_manager_prefers(px_ballot ballot, px_node node);
 
+/* The node that grants locks, or 0. */
+extern px_node paxos_lock_manager_node(void);
+
 extern void paxos_lock_manager_install(void);
 extern Size paxos_lock_manager_shmem_size(void);
 extern void paxos_lock_manager_shmem_init(void);

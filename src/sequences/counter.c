@@ -124,6 +124,25 @@ paxos_counter_expect(uint64 id, uint64 term, px_eviction *eviction)
 	return token;
 }
 
+int
+paxos_counter_ids(uint64 **ids)
+{
+	int n = 0;
+
+	*ids = palloc(sizeof(uint64) * N_SETS * PX_COUNTER_WAYS);
+	for (Set *set = shared->sets; set < shared->sets + N_SETS; set++)
+	{
+		SpinLockAcquire(&set->mutex);
+		for (int i = 0; i < PX_COUNTER_WAYS; i++)
+		{
+			if (set->counters.ways[i].id != 0)
+				(*ids)[n++] = set->counters.ways[i].id;
+		}
+		SpinLockRelease(&set->mutex);
+	}
+	return n;
+}
+
 /* The clock is read after the request has come, which is all that the lease needs. */
 static px_counter_answer
 serve(const px_counter_request *request, px_node from)

@@ -10,6 +10,9 @@
 /* As px_counters_expect(). */
 extern uint64 paxos_counter_expect(uint64 id, uint64 term, px_eviction *eviction);
 
+/* The ids of the sequences for which this node has a counter.  Returns their number. */
+extern int paxos_counter_ids(uint64 **ids);
+
 /* Asks a node, which may be this one.  Waits for another node, and can then be canceled. */
 extern px_counter_answer paxos_counter_ask(px_node holder, const px_counter_request *request);
 

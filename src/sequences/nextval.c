@@ -316,7 +316,10 @@ run(Entry *entry, px_call *call)
 		paxos_require_tables();
 	call->id = entry->sequence.id;
 	call->self = paxos_shared->node_id;
-	if (entry->range.holder == 0 || call->kind != PX_CALL_NEXTVAL)
+
+	/* A holder in trouble has probably lost the sequence, and may not answer. */
+	if (entry->range.holder == 0 || call->kind != PX_CALL_NEXTVAL ||
+		(entry->range.holder != call->self && paxos_grade(entry->range.holder) != PX_FIT))
 	{
 		entry->n_cached = 0;
 		entry->range = paxos_range_read(call->id);
@@ -566,4 +569,38 @@ paxos_ordered_find_start(Oid relid)
 		return;
 	command.position = paxos_sequence_gather(&sequence);
 	submit(sequence.id, &command);
+}
+
+/* A caller that finds the counter released meanwhile claims the sequence itself, and this command has no effect. */
+static void
+release(uint64 id)
+{
+	px_range range = paxos_range_read(id);
+	px_counter_request request = {.id = id,
+								  .verb = PX_COUNTER_RELEASE,
+								  .term = range.term,
+								  .token = range.token,
+								  .reserved = range.reserved,
+								  .forced = range.forced};
+	px_counter_answer answer;
+
+	if (range.holder != paxos_shared->node_id)
+		return;
+	while ((answer = paxos_counter_ask(range.holder, &request)).result == PX_COUNTER_WAIT)
+		paxos_counter_sleep(answer.count);
+	if (answer.result == PX_COUNTER_RELEASED)
+		submit(id, &(px_range_command){.action = PX_RANGE_CLAIM,
+									   .term = range.term,
+									   .end = PX_TERM_RELEASED,
+									   .used = answer.used});
+}
+
+void
+paxos_ordered_release_all(void)
+{
+	uint64 *ids;
+	int n = paxos_counter_ids(&ids);
+
+	for (int i = 0; i < n; i++)
+		release(ids[i]);
 }

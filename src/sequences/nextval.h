@@ -19,6 +19,9 @@ extern bool paxos_ordered_position(Oid relid, px_sequence_position *position);
 /* If the sequence has just become ordered, determine where it starts. */
 extern void paxos_ordered_find_start(Oid relid);
 
+/* Returns the unused numbers of all sequences that this node holds, so that none is skipped if it stops. */
+extern void paxos_ordered_release_all(void);
+
 /* DISCARD SEQUENCES */
 extern void paxos_ordered_discard(void);
 

@@ -62,7 +62,7 @@ sub follow_manual
 
 	my @page = (
 		PaxosManual::sections("$docs/installation.md", 'Connect applications'),
-		grep { count_commands($_) }
+		grep { count_commands($_) && $_->{text} !~ /paxosctl leave/ }
 		  PaxosManual::sections("$docs/operations.md", 'When a server fails', 'Renew certificates', 'Replace a server', 'Choose the leader', 'Remove a server'));
 	my @replacing = grep { $_->{section} eq 'Replace a server' } @page;
 	for my $block (@page)

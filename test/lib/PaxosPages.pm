@@ -35,7 +35,6 @@ sub new
 		replace => {
 			'/etc/postgresql/15/main' => '$PGDATA',
 			'/usr/lib/postgresql/15/bin' => $PaxosCluster::BINDIR,
-			'systemctl restart postgresql' => 'pg_ctl restart -l "$LOGFILE"',
 		},
 	}, $class;
 }
@@ -49,7 +48,7 @@ sub execute
 	$text =~ s/($examples)/$self->{replace}{$1}/g;
 	return try_psql($n, 'app', $text) if $block->{kind} eq 'sql';
 
-	my %env = (PGHOST => '127.0.0.1', PGPORT => $n->{port}, LOGFILE => $n->logfile, map { $_ => $PaxosCluster::BINDIR } qw(OLD_BIN NEW_BIN));
+	my %env = (PGHOST => '127.0.0.1', PGPORT => $n->{port}, map { $_ => $PaxosCluster::BINDIR } qw(OLD_BIN NEW_BIN));
 	my $r = finish_program(start_program($n, [ 'sh', '-ec', "cd '$self->{servers}{dir}'\n$text" ], input => $self->{token}, env => \%env));
 	$self->{token} = $1 if $r->{out} =~ /^(paxos1_\S+)$/m;
 	return $r;

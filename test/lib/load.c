@@ -25,6 +25,9 @@
  * connection ended while the answer was awaited), N refused and certainly
  * not done (any other error; detail is its SQLSTATE).  A connection that
  * cannot be opened is tried again and writes no line.
+ *
+ * For a transaction block, the line ends with the server's port, and the number of
+ * the last statement that was sent, counted from 1.
  */
 #include <errno.h>
 #include <pthread.h>
@@ -53,6 +56,8 @@ typedef struct Client
 	int number;
 	const char *conninfo;
 	pthread_t thread;
+	int port; /* of the current connection */
+	int sent; /* statements of the current operation */
 } Client;
 
 static double
@@ -77,14 +82,17 @@ record(const Client *c, long operation, char outcome, double started, const char
 {
 	/* The end is read under the lock, so lines stand in the order of their ends. */
 	pthread_mutex_lock(&out_lock);
-	fprintf(out, "%d %ld %c %.6f %.6f %s\n", c->number, operation, outcome, started, now(), detail);
+	fprintf(out, "%d %ld %c %.6f %.6f %s", c->number, operation, outcome, started, now(), detail);
+	if (n_statements > 1)
+		fprintf(out, " %d %d", c->port, c->sent);
+	fputc('\n', out);
 	fflush(out);
 	pthread_mutex_unlock(&out_lock);
 }
 
 /* Returns the result of the last statement, or of the one that has failed. */
 static PGresult *
-execute(PGconn *conn, const char *const *values)
+execute(Client *c, PGconn *conn, const char *const *values)
 {
 	static const Oid types[2] = {INT4OID, INT4OID};
 	PGresult *result = NULL;
@@ -92,6 +100,7 @@ execute(PGconn *conn, const char *const *values)
 	for (int i = 0; i < n_statements; i++)
 	{
 		PQclear(result);
+		c->sent = i + 1;
 		result = PQexecParams(conn, statements[i], 2, n_statements > 1 ? types : NULL, values, NULL,
 							  NULL, 0);
 		if (PQresultStatus(result) == PGRES_FATAL_ERROR)
@@ -126,13 +135,14 @@ client_main(void *arg)
 				pause_ms(20);
 				continue;
 			}
+			c->port = (int) strtol(PQport(conn), NULL, 10);
 		}
 
 		operation++;
 		snprintf(number, sizeof(number), "%d", c->number);
 		snprintf(count, sizeof(count), "%ld", operation);
 		started = now();
-		result = execute(conn, values);
+		result = execute(c, conn, values);
 		if (PQresultStatus(result) == PGRES_TUPLES_OK && PQntuples(result) == 1)
 			record(c, operation, PQgetvalue(result, 0, 0)[0] == 't' ? 'A' : 'F', started, "-");
 		else if (PQresultStatus(result) == PGRES_COMMAND_OK &&

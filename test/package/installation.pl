@@ -85,12 +85,10 @@ my $early = try_sql('db1', 'ALTER EXTENSION paxos_ext UPDATE');
 like($early->{out}, qr/ERROR:  could not find function "paxos_\w+" in file/, 'ALTER EXTENSION before the restart fails');
 is(sql('db1', "SELECT extversion FROM pg_extension WHERE extname = 'paxos_ext'"), '1.2', 'and changes nothing');
 
-my ($restart, $update) = PaxosManual::sections("$docs/upgrade.md", 'paxos_ext');
+my ($restart) = PaxosManual::sections("$docs/upgrade.md", 'paxos_ext');
 for my $server (@servers)
 {
 	run_on($server, 'root', $restart->{text});
-	await($server, 'SELECT leader IS NOT NULL AND learner_running FROM paxos.status');
-	sql($server, $update->{text});
 	await_all_connected();
 	write_on_all("when $server is upgraded");
 }

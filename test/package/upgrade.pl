@@ -57,14 +57,13 @@ for my $server (@servers)
 system('git', 'clone', '-q', "$FindBin::RealBin/../..", "$root/root/paxos_ext") == 0 or die;
 run_on('db1', 'root', "cd paxos_ext && scripts/package && apt-get install ./build/postgresql-$new-paxos-ext_*.deb");
 pass("paxos_ext is made for PostgreSQL $new");
-my ($remove, $leave, $upgrade) = section('Major release of PostgreSQL');
+my ($leave, $drop, $upgrade) = section('Major release of PostgreSQL');
 my ($add) = slurp("$docs/by-hand.md") =~ /^(SELECT paxos_add_member.*)/m or die "by-hand.md adds no member\n";
 for my $i (1 .. 3)
 {
 	my ($server, $other) = ("db$i", $i == 1 ? 'db2' : 'db1');
-	run_on($other, 'root', $remove =~ s/db3/node$i/r);
-	await($server, "SELECT state = 'removed' FROM paxos.status");
-	sql($server, $leave);
+	run_on($server, 'root', $leave);
+	sql($server, $drop);
 	run_on($server, 'root', "pg_createcluster $new $server");
 	run_on($server, 'root', $upgrade =~ s/\bmain\b/$server/gr);
 	upgraded($server, $new);

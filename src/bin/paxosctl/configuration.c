@@ -23,6 +23,7 @@
 #define HBA_BEGIN "# BEGIN paxosctl\n"
 #define HBA_END "# END paxosctl\n"
 #define MAX_SETTINGS 12
+#define MAX_FILES 4
 
 /* A setting as the server would have it after a restart. */
 typedef struct Configured
@@ -45,6 +46,10 @@ typedef struct FileChange
 
 static Setting wanted[MAX_SETTINGS];
 static int n_wanted;
+
+/* The files as the server has last started with them.  A text is NULL if there was no such file. */
+static FileChange originals[MAX_FILES];
+static int n_originals;
 
 static Configured
 configured(const char *name)
@@ -244,6 +249,31 @@ want_tls(void)
 /* ---- the files ---- */
 
 static void
+remember_original(const char *path, const char *text)
+{
+	for (int i = 0; i < n_originals; i++)
+	{
+		if (equal(originals[i].path, path))
+			return;
+	}
+	assert(n_originals < MAX_FILES);
+	originals[n_originals++] = (FileChange){path, text};
+}
+
+bool
+undo_configuration(void)
+{
+	for (int i = n_originals - 1; i >= 0; i--)
+	{
+		if (originals[i].text != NULL)
+			write_file(originals[i].path, originals[i].text);
+		else
+			remove_file(originals[i].path);
+	}
+	return n_originals > 0;
+}
+
+static void
 write_step(const void *argument)
 {
 	const FileChange *change = argument;
@@ -257,6 +287,7 @@ plan_file(FileChange *change, const char *path, const char *text, const char *de
 	if (equal(read_file(path), text))
 		return;
 	check_replaceable(path);
+	remember_original(path, read_file(path));
 	*change = (FileChange){path, text};
 	plan_add(write_step, change, "%s", description);
 }
@@ -274,6 +305,7 @@ read_existing_file(const char *path)
 static void
 reset_step(const void *name)
 {
+	remember_original("postgresql.auto.conf", read_file("postgresql.auto.conf"));
 	execute(server.conn, "ALTER SYSTEM RESET %s", (const char *) name);
 }
 
@@ -285,7 +317,7 @@ plan_settings_file(void)
 	const char *main_path = server_setting("config_file");
 	const char *main_text = read_existing_file(main_path);
 	const char *path = format("%s/" SETTINGS_FILE, directory_of(main_path));
-	bool included = strstr(main_text, "\n" INCLUDE_LINE) != NULL;
+	const char *included = strstr(main_text, "\n" INCLUDE_LINE);
 	Buffer text = {0};
 	Buffer summary = {0};
 
@@ -296,7 +328,12 @@ plan_settings_file(void)
 		append_item(&summary, ", ", format("%s = %s", s->name, quote_setting(s->value)));
 	}
 	plan_file(&own_file, path, text.data, format("write %s: %s", path, contents(&summary)));
-	if (!included)
+
+	/* An earlier run has added the line, and the server has never started with it. */
+	if (included != NULL && !library_is_loaded())
+		remember_original(main_path, format("%.*s%s", (int) (included - main_text), main_text,
+											included + strlen("\n" INCLUDE_LINE)));
+	if (included == NULL)
 		plan_file(&main_file, main_path, format("%s\n" INCLUDE_LINE "\n", main_text),
 				  format("include that file at the end of %s", main_path));
 
@@ -307,7 +344,8 @@ plan_settings_file(void)
 		if (ends_with(now.file, "/postgresql.auto.conf") && !equal(now.value, s->value))
 			plan_add(reset_step, s->name,
 					 "run ALTER SYSTEM RESET %s, which would override that file", s->name);
-		else if (included && now.file != NULL && !is_ours(now) && !equal(now.value, s->value) &&
+		else if (included != NULL && now.file != NULL && !is_ours(now) &&
+				 !equal(now.value, s->value) &&
 				 query_is_true(server.conn,
 							   "SELECT max(seqno) FILTER (WHERE lower(name) = $1) > "
 							   "max(seqno) FILTER (WHERE sourcefile = $2) FROM pg_file_settings",
@@ -341,9 +379,8 @@ plan_hba_file(const char *database)
 			   path));
 }
 
-/* A server with an error in these files would not start again. */
-static void
-check_files(void)
+void
+check_configuration_files(void)
 {
 	const char *error = query_value(
 		server.conn,
@@ -365,7 +402,7 @@ plan_configuration(Address address, const char *database)
 {
 	bool restart = false;
 
-	check_files();
+	check_configuration_files();
 	restart |= want_library();
 	restart |= want_database(database);
 	restart |= want_witness();

@@ -10,4 +10,10 @@
 /* Adds the steps that are needed to the plan.  Returns whether the server must then be restarted. */
 extern bool plan_configuration(Address address, const char *database);
 
+/* Takes back what these steps have changed, without a connection.  Returns false if there was nothing. */
+extern bool undo_configuration(void);
+
+/* Exits if the server would not start again because of an error in its configuration files. */
+extern void check_configuration_files(void);
+
 #endif /* PAXOSCTL_CONFIGURATION_H */

@@ -334,6 +334,9 @@ suggest_for_alarm(const Cluster *cluster, const Member *member, int row)
 				sql_on(member, "SELECT %sresync()", prefix));
 	else if (equal(alarm, "library changed") || equal(alarm, "time zones changed"))
 		suggest(FIX, NULL, sql_on(member, "CALL %srebuild_text()", prefix));
+	else if (equal(alarm, "draining"))
+		suggest(FIX, "unless it is about to be restarted",
+				(ShellCommand){member, "paxosctl undrain"});
 	else if (equal(alarm, "fsync off"))
 		suggest_durable_settings(member);
 	else if (equal(alarm, "no learner") || equal(alarm, "no proposer") || equal(alarm, "no keeper"))

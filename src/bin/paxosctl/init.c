@@ -82,7 +82,7 @@ command_init(void)
 	const Member *self;
 	bool formed;
 
-	p->database = options.database != NULL ? options.database : getenv("PGDATABASE");
+	p->database = named_database();
 	if (p->database == NULL)
 		fail(EXIT_USAGE, NULL,
 			 "Name the database to replicate with --dbname.  It is created if necessary.",

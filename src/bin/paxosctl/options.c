@@ -19,7 +19,8 @@
 /* Options without a letter get codes from here on. */
 #define FIRST_LONG_OPTION 256
 
-Options options = {.expires = HOUR, .timeout = 5 * MINUTE, .valid_for = 1825 * DAY};
+Options options = {
+	.drain_timeout = 30, .expires = HOUR, .timeout = 5 * MINUTE, .valid_for = 1825 * DAY};
 
 typedef struct Command
 {
@@ -45,10 +46,24 @@ static const Command commands[] = {
 	 "  paxosctl status --json\n"},
 	{"doctor", command_doctor, NULL, "list the problems of all members, and their fixes",
 	 "  paxosctl doctor\n"},
+	{"restart", command_restart, NULL, "drain this server, restart it, and wait until it is back",
+	 "  paxosctl restart\n"
+	 "  paxosctl restart --restart-command 'systemctl restart postgresql-15'\n"},
+	{"drain", command_drain, NULL, "move clients and roles away from this server",
+	 "  paxosctl drain --drain-timeout 2min && reboot\n"},
+	{"undrain", command_undrain, NULL, "admit clients again", "  paxosctl undrain\n"},
 	{"replace", command_replace, "MEMBER", "print a token for a server that replaces a member",
 	 "  paxosctl replace db2          # then run \"paxosctl join\" on the new server\n"},
 	{"remove", command_remove, "MEMBER", "remove a member from the cluster",
 	 "  paxosctl remove db4\n"},
+	{"leave", command_leave, NULL, "take this server out of its cluster, and drop its tables",
+	 "  paxosctl leave\n"
+	 "  paxosctl leave --force        # a former member of a recovered cluster\n"},
+	{"rejoin", command_rejoin, NULL, "add a quarantined or removed server again",
+	 "  paxosctl rejoin\n"},
+	{"recover", command_recover, NULL, "make a survivor or a restored backup a new cluster",
+	 "  paxosctl recover              # shows what would be kept\n"
+	 "  paxosctl recover --accept-loss --dbname app --address db4.example.org --restart\n"},
 	{"transfer", command_transfer, "[MEMBER]", "make another member the leader",
 	 "  paxosctl transfer db2\n"
 	 "  paxosctl transfer             # to the most up-to-date member\n"},
@@ -73,16 +88,17 @@ static bool help;
 static bool version;
 
 static const Option option_table[] = {
-	{"address", "HOST[:PORT]", "init join", "where the other members reach this server",
+	{"address", "HOST[:PORT]", "init join recover", "where the other members reach this server",
 	 .text = &options.address},
-	{"name", "NAME", "init join", "the member's name (default: from the address)",
+	{"name", "NAME", "init join recover", "the member's name (default: from the address)",
 	 .text = &options.name},
-	{"listen", "ADDRESSES", "init join", "the value for listen_addresses", .text = &options.listen},
-	{"restart", NULL, "init join", "restart the server if that is necessary",
+	{"listen", "ADDRESSES", "init join recover", "the value for listen_addresses",
+	 .text = &options.listen},
+	{"restart", NULL, "init join recover", "restart the server if that is necessary",
 	 .flag = &options.restart},
-	{"restart-command", "COMMAND", "init join", "the same, with this shell command",
-	 .text = &options.restart_command},
-	{"replace-tls", NULL, "init join", "replace the server's own TLS configuration",
+	{"restart-command", "COMMAND", "init join recover restart",
+	 "restart it with this shell command", .text = &options.restart_command},
+	{"replace-tls", NULL, "init join recover", "replace the server's own TLS configuration",
 	 .flag = &options.replace_tls},
 	{"replicate-database", NULL, "init", "replicate all new tables and other objects",
 	 .flag = &options.replicate_database},
@@ -91,17 +107,24 @@ static const Option option_table[] = {
 	{"token-file", "FILE", "join", "read the token from this file", .text = &options.token_file},
 	{"witness", NULL, "join", "vote, but store no tables", .flag = &options.witness},
 	{"no-roles", NULL, "join", "do not copy the cluster's roles", .flag = &options.no_roles},
-	{"timeout", "DURATION", "join", "how long to wait without progress (default: 5min)",
-	 .duration = &options.timeout},
-	{"valid-for", "DURATION", "init join renew", "the certificate's lifetime (default: 1825d)",
-	 .duration = &options.valid_for},
+	{"timeout", "DURATION", "join restart rejoin recover",
+	 "how long to wait without progress (default: 5min)", .duration = &options.timeout},
+	{"drain-timeout", "DURATION", "drain restart leave",
+	 "how long to wait for transactions (default: 30s)", .duration = &options.drain_timeout},
+	{"no-update", NULL, "restart", "do not update the extension to the installed version",
+	 .flag = &options.no_update},
+	{"accept-loss", NULL, "recover", "give up the writes that only other members have",
+	 .flag = &options.accept_loss},
+	{"valid-for", "DURATION", "init join recover renew",
+	 "the certificate's lifetime (default: 1825d)", .duration = &options.valid_for},
 	{"expires", "DURATION", "invite replace", "the token's lifetime (default: 1h)",
 	 .duration = &options.expires},
 	{"no-vote", NULL, "invite", "invite a non-voting member", .flag = &options.no_vote},
-	{"force", NULL, "remove", "even if a majority of the remaining voters is down",
+	{"force", NULL, "remove restart leave", "even if a majority of the other voters is down",
 	 .flag = &options.force},
 	{"watch", NULL, "status", "repeat every two seconds", .flag = &options.watch, .letter = 'w'},
-	{"dry-run", NULL, "init invite join replace remove transfer renew",
+	{"dry-run", NULL,
+	 "init invite join restart drain undrain replace remove leave rejoin recover transfer renew",
 	 "show the changes, but do not make them", .flag = &options.dry_run, .letter = 'n'},
 	{"pgdata", "DIRECTORY", NULL, "the server's data directory", .text = &options.pgdata,
 	 .letter = 'D'},

@@ -25,14 +25,17 @@ typedef struct Options
 	const char *schema;
 	const char *restart_command;
 	const char *token_file;
+	long drain_timeout;
 	long expires;
 	long timeout;
 	long valid_for;
 
+	bool accept_loss;
 	bool dry_run;
 	bool force;
 	bool json;
 	bool no_roles;
+	bool no_update;
 	bool no_vote;
 	bool replace_tls;
 	bool replicate_database;

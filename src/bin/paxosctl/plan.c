@@ -12,7 +12,7 @@
 #include "plan.h"
 #include "report.h"
 
-#define MAX_STEPS 32
+#define MAX_STEPS 64
 
 typedef struct Step
 {

@@ -1,6 +1,6 @@
 /*
  * prepare.c
- *	  What "init" and "join" both do to make a server fit to be a member.
+ *	  What "init", "join" and "recover" do to make a server fit to be a member.
  *
  * The order of the steps matters.  The certificate precedes the settings that name it, so that the
  * server can start at any moment.  The database precedes the restart, because the workers connect to
@@ -12,6 +12,7 @@
 #include "certificate.h"
 #include "configuration.h"
 #include "files.h"
+#include "library.h"
 #include "options.h"
 #include "plan.h"
 #include "prepare.h"
@@ -88,21 +89,20 @@ check_roles(void)
 			 "role \"%s\" exists, and is not safe to use", NODE_ROLE);
 }
 
-const char *
-open_for_preparation(const char *database)
+static void
+check_member_name(void)
 {
-	check_name("database", database);
-	if (database[0] == '/')
-		fail(EXIT_USAGE, "pg_hba.conf would take it for a regular expression.", NULL,
-			 "invalid database name \"%s\"", database);
 	if (options.name != NULL)
 		check_name("member", options.name);
 	if (options.name != NULL && is_number(options.name))
 		fail(EXIT_USAGE, "It would be taken for a node id.",
 			 format("Use a name such as \"db%s\".", options.name), "invalid member name \"%s\"",
 			 options.name);
+}
 
-	open_server(database);
+static void
+check_server(void)
+{
 	require_server_files();
 	if (query_is_true(server.conn, "SELECT pg_is_in_recovery()", NO_PARAMETERS))
 		fail(EXIT_ERROR, NULL, "Use a server that accepts writes.", "this server is a standby");
@@ -112,6 +112,63 @@ open_for_preparation(const char *database)
 			 format("Install the package postgresql-%d-paxos-ext, or run \"make install\".",
 					PQserverVersion(server.conn) / 10000),
 			 "paxos_ext is not installed for this server");
+}
+
+/* A restored server accepts connections while it still replays the archive. */
+static void
+wait_for_end_of_replay(void)
+{
+	const char *sql =
+		"SELECT CASE WHEN pg_is_in_recovery() THEN pg_get_wal_replay_pause_state() END";
+	const char *state;
+	bool said = false;
+
+	while (server.data_directory != NULL && read_file("standby.signal") == NULL &&
+		   (state = query_value(server.conn, sql, NO_PARAMETERS)) != NULL)
+	{
+		if (equal(state, "paused"))
+			fail(
+				EXIT_ERROR, NULL,
+				"If this is the state that you want, call pg_wal_replay_resume(), and repeat this command.",
+				"the replay of the WAL is paused");
+		if (!said)
+			note("waiting for the end of the WAL replay");
+		said = true;
+		pause_briefly();
+	}
+}
+
+bool
+open_for_recovery(void)
+{
+	const char *database = named_database();
+
+	check_member_name();
+	open_server(database != NULL ? database : "postgres");
+	wait_for_end_of_replay();
+	check_server();
+	if (database == NULL)
+		database = only_cluster_database();
+	if (database == NULL)
+		fail(EXIT_USAGE, "This server has not loaded paxos_ext.",
+			 "Name the cluster's database with --dbname.", "no database specified");
+	use_database(database);
+	if (extension_schema(server.conn) == NULL ||
+		PQntuples(query_extension(server.conn, "SELECT FROM paxos.node")) == 0)
+		fail_no_cluster();
+	return library_is_loaded() && is_in_cluster(node_state());
+}
+
+const char *
+open_for_preparation(const char *database)
+{
+	check_name("database", database);
+	if (database[0] == '/')
+		fail(EXIT_USAGE, "pg_hba.conf would take it for a regular expression.", NULL,
+			 "invalid database name \"%s\"", database);
+	check_member_name();
+	open_server(database);
+	check_server();
 	check_no_other_cluster(database);
 	check_roles();
 
@@ -259,7 +316,10 @@ plan_preparation(const Preparation *p)
 		plan_add(database_step, p, "create database \"%s\" with %s", p->database,
 				 p->database_options);
 	if (plan_configuration(p->address, p->database))
+	{
+		check_library_loads();
 		plan_restart();
+	}
 	plan_add(reload_step, p, "reload the configuration, and check that %s leads to this server",
 			 address_text(p->address));
 	if (!has_extension)

@@ -1,6 +1,6 @@
 /*
  * prepare.h
- *	  What "init" and "join" both do to make a server fit to be a member.
+ *	  What "init", "join" and "recover" do to make a server fit to be a member.
  */
 #ifndef PAXOSCTL_PREPARE_H
 #define PAXOSCTL_PREPARE_H
@@ -21,6 +21,9 @@ typedef struct Preparation
 
 /* Connects, checks that the server can be a member, and returns the state of its node. */
 extern const char *open_for_preparation(const char *database);
+
+/* The same for a database that has been in a cluster.  Returns false if the server is not configured to run its node. */
+extern bool open_for_recovery(void);
 
 /* True unless the state is one from before a cluster is formed or joined. */
 extern bool is_in_cluster(const char *state);

@@ -5,6 +5,8 @@
  * A server is restarted by whatever manages it: the user's --restart-command, Debian's
  * pg_ctlcluster, or pg_ctl.  pg_ctl would take a server out of its systemd unit, so it is not used
  * for one.
+ *
+ * Ctrl-C waits for the restart (interrupt.c).  If the server does not start with a changed configuration, the change is undone.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -15,12 +17,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "certificate.h"
+#include "configuration.h"
 #include "files.h"
 #include "handshake.h"
+#include "interrupt.h"
 #include "options.h"
 #include "plan.h"
 #include "report.h"
@@ -113,13 +116,11 @@ choose_restart(void)
 		return (Restart){debian, true};
 	if (systemd_unit() != NULL)
 		return (Restart){NULL, false};
-	return (Restart){
-		format("%s restart --silent --mode=fast --timeout=600 --pgdata=%s --log=%s%s",
-			   quote_shell(query_value(
-				   server.conn, "SELECT setting || '/pg_ctl' FROM pg_config WHERE name = 'BINDIR'",
-				   NO_PARAMETERS)),
-			   quote_shell(server.data_directory), quote_shell(log_file()), pg_ctl_options()),
-		false};
+	return (Restart){format("%s restart --silent --mode=fast --timeout=600 --pgdata=%s --log=%s%s",
+							quote_shell(server_program("pg_ctl")),
+							quote_shell(server.data_directory), quote_shell(log_file()),
+							pg_ctl_options()),
+					 false};
 }
 
 static bool
@@ -160,8 +161,9 @@ close_inherited_files(void)
 }
 
 static _Noreturn void
-become_restart_command(const Restart *restart)
+become_restart_command(const void *argument)
 {
+	const Restart *restart = argument;
 	int nothing = open("/dev/null", O_RDONLY | O_CLOEXEC);
 
 	forget_client_environment();
@@ -177,32 +179,50 @@ become_restart_command(const Restart *restart)
 	_exit(EXIT_ERROR);
 }
 
+/* The same command starts a server that is down. */
+static void
+go_back_if_down(const Restart *restart)
+{
+	if (!server_is_down() || !undo_configuration())
+		return;
+	(void) run_sheltered(become_restart_command, restart);
+	fail(EXIT_ERROR,
+		 server_is_down() ? "The former configuration is restored, but the server is still down."
+						  : "It is running again with its former configuration.",
+		 "See the server log, fix the cause, and repeat this command.",
+		 "the server did not start with the new configuration");
+}
+
 static void
 restart_step(const void *argument)
 {
 	const Restart *restart = argument;
 	const char *started_query = "SELECT pg_postmaster_start_time()";
 	const char *started = query_value(server.conn, started_query, NO_PARAMETERS);
-	pid_t child;
-	int status;
+	const char *error;
 
 	PQfinish(server.conn);
 	server.conn = NULL;
-	child = fork();
-	if (child == 0)
-		become_restart_command(restart);
-	if (child < 0 || waitpid(child, &status, 0) != child)
-		fail_system("could not run \"%s\"", restart->command);
-	if (status != 0)
+	hold_interrupts(NULL);
+	if (run_sheltered(become_restart_command, restart) != 0)
+	{
+		go_back_if_down(restart);
 		fail(
 			EXIT_RESTART_NEEDED, format("The command was: %s", restart->command),
 			"See the server log, and check paxosctl.conf next to postgresql.conf.  Start the server, "
 			"then repeat this command.",
 			"could not restart the server");
-	reconnect();
+	}
+	if ((error = try_reconnect()) != NULL)
+	{
+		go_back_if_down(restart);
+		fail(EXIT_NO_CONNECTION, error, "See the server log.",
+			 "could not connect to the server after its restart");
+	}
 	if (equal(started, query_value(server.conn, started_query, NO_PARAMETERS)))
 		fail(EXIT_RESTART_NEEDED, format("The command was: %s", restart->command),
 			 "Restart the server, then repeat this command.", "the server was not restarted");
+	resume_interrupts();
 }
 
 static void

@@ -25,6 +25,7 @@
 #include "server.h"
 
 #define STARTUP_SECONDS 120
+#define MAX_CLUSTERS 16
 
 /* Lines of postmaster.pid. */
 #define LINE_PORT 4
@@ -166,7 +167,7 @@ locate(void)
 
 /* ---- connecting ---- */
 
-static bool
+bool
 try_database(const char *database, const char **error)
 {
 	PGconn *conn =
@@ -201,8 +202,8 @@ use_database(const char *database)
 		fail_to_connect(error);
 }
 
-void
-reconnect(void)
+const char *
+try_reconnect(void)
 {
 	double deadline = seconds_now() + STARTUP_SECONDS;
 	const char *error;
@@ -210,10 +211,16 @@ reconnect(void)
 	while (!try_database(server.database, &error))
 	{
 		if (seconds_now() > deadline)
-			fail(EXIT_NO_CONNECTION, error, "See the server log.",
-				 "could not connect to the server after its restart");
+			return error;
 		pause_briefly();
 	}
+	return NULL;
+}
+
+bool
+server_is_down(void)
+{
+	return PQping(format("%sconnect_timeout=5", contents(&location))) == PQPING_NO_RESPONSE;
 }
 
 /* A directory of the same name on this machine may belong to another server. */
@@ -253,40 +260,97 @@ open_server(const char *database)
 }
 
 /* Each cluster of the server has its workers in its database. */
-static const char *
+static PGresult *
+databases_with_workers(void)
+{
+	return query(server.conn,
+				 "SELECT DISTINCT datname FROM pg_stat_activity "
+				 "WHERE backend_type IN ('paxos proposer', 'paxos learner') "
+				 "AND datname IS NOT NULL ORDER BY 1",
+				 NO_PARAMETERS);
+}
+
+const char *
 only_cluster_database(void)
 {
-	PGresult *found = query(server.conn,
-							"SELECT DISTINCT datname FROM pg_stat_activity "
-							"WHERE backend_type IN ('paxos proposer', 'paxos learner') "
-							"AND datname IS NOT NULL",
-							NO_PARAMETERS);
+	PGresult *found = databases_with_workers();
 
 	if (PQntuples(found) > 1)
 		fail(EXIT_USAGE, NULL, "Select one with --dbname.", "this server has several clusters");
 	return PQntuples(found) == 1 ? field(found, 0, "datname") : server_setting("paxos.database");
 }
 
-void
-open_cluster_database(void)
+static void
+open_loaded_server(const char *database)
 {
-	const char *database = options.database != NULL ? options.database : getenv("PGDATABASE");
-
 	open_server(database != NULL ? database : "postgres");
 	if (!library_is_loaded())
 		fail(EXIT_ERROR, "shared_preload_libraries does not include paxos_ext.",
 			 "Run \"paxosctl init\" or \"paxosctl join\".  If you have done that, restart the "
 			 "server and repeat that command.",
 			 "this server has not loaded paxos_ext");
+}
+
+const char *
+named_database(void)
+{
+	return options.database != NULL ? options.database : getenv("PGDATABASE");
+}
+
+const char *
+open_node_database(void)
+{
+	const char *database = named_database();
+
+	open_loaded_server(database);
 	if (database == NULL)
 		database = only_cluster_database();
 	if (database != NULL && !equal(database, server.database))
 		use_database(database);
-	if (equal(node_state(), "no extension") || equal(node_state(), "no cluster"))
-		fail(
-			EXIT_ERROR, NULL,
-			"Run \"paxosctl init\" or \"paxosctl join\", or select another database with --dbname.",
-			"database \"%s\" is not in a cluster", server.database);
+	return node_state();
+}
+
+static bool
+has_cluster(const char *state)
+{
+	return !equal(state, "no extension") && !equal(state, "no cluster");
+}
+
+_Noreturn void
+fail_no_cluster(void)
+{
+	fail(EXIT_ERROR, NULL,
+		 "Run \"paxosctl init\" or \"paxosctl join\", or select another database with --dbname.",
+		 "database \"%s\" is not in a cluster", server.database);
+}
+
+void
+open_cluster_database(void)
+{
+	if (!has_cluster(open_node_database()))
+		fail_no_cluster();
+}
+
+const char **
+open_cluster_databases(const char *database)
+{
+	static const char *databases[MAX_CLUSTERS + 1];
+	PGresult *found;
+	int n = 0;
+
+	open_loaded_server(named_database());
+	found = databases_with_workers();
+	for (int i = 0; i < PQntuples(found) && n < MAX_CLUSTERS; i++)
+	{
+		if (database != NULL && !equal(database, field(found, i, "datname")))
+			continue;
+		use_database(field(found, i, "datname"));
+		if (has_cluster(node_state()))
+			databases[n++] = server.database;
+	}
+	if (n == 0)
+		fail_no_cluster();
+	return databases;
 }
 
 void
@@ -317,6 +381,14 @@ const char *
 server_setting(const char *name)
 {
 	return query_value(server.conn, "SELECT setting FROM pg_settings WHERE name = $1",
+					   PARAMETERS(name));
+}
+
+const char *
+server_program(const char *name)
+{
+	return query_value(server.conn,
+					   "SELECT setting || '/' || $1 FROM pg_config WHERE name = 'BINDIR'",
 					   PARAMETERS(name));
 }
 

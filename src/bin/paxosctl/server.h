@@ -26,16 +26,36 @@ extern Server server;
 extern void open_server(const char *database);
 extern void open_cluster_database(void);
 
+/* The same as the second, but the database need not be in a cluster.  Returns the state of its node. */
+extern const char *open_node_database(void);
+
+/* The same for all clusters of the server, or only for that of 'database'.  Returns their databases, followed by NULL. */
+extern const char **open_cluster_databases(const char *database);
+
+/* From --dbname or PGDATABASE; or NULL. */
+extern const char *named_database(void);
+
+/* Exits if the server has several.  NULL if it has not loaded the library. */
+extern const char *only_cluster_database(void);
+extern _Noreturn void fail_no_cluster(void);
+
 extern bool started_by_root(void);
 
-/* Replaces the connection. */
+/* Both replace the connection.  The first keeps it, and sets *error, if it fails. */
+extern bool try_database(const char *database, const char **error);
 extern void use_database(const char *database);
 
 /* For commands that change files.  Also keeps other runs of paxosctl out until this one exits. */
 extern void require_server_files(void);
 
-/* Waits until the server accepts connections after a restart. */
-extern void reconnect(void);
+/* Waits until the server accepts connections after a restart.  Returns why it does not, or NULL. */
+extern const char *try_reconnect(void);
+
+/* Is it neither running nor starting? */
+extern bool server_is_down(void);
+
+/* The path of one of the server's programs. */
+extern const char *server_program(const char *name);
 
 /* The current value of a setting; NULL if it is unknown. */
 extern const char *server_setting(const char *name);

@@ -124,8 +124,8 @@ read_standard_input(void)
 		tcsetattr(STDIN_FILENO, TCSANOW, &silent);
 		fputs("Token: ", stderr);
 	}
-	if (fgets(line, sizeof(line), stdin) == NULL)
-		line[0] = '\0';
+	while (trimmed(line)[0] == '\0' && fgets(line, sizeof(line), stdin) != NULL)
+		continue;
 	if (terminal)
 		tcsetattr(STDIN_FILENO, TCSANOW, &before);
 	return format("%s", line);

@@ -38,17 +38,15 @@ is($db3->sql_after_barrier(q{SELECT pg_has_role('exporter', 'pg_monitor', 'USAGE
 # ---- routine ----
 $manual->run($_) for 'paxosctl renew', 'paxos_truncate_log', 'paxosctl transfer';
 is($db3->sql('SELECT role FROM paxos.status'), 'leader', 'db3 leads');
-$manual->run('systemctl restart');
+$manual->run($_) for 'paxosctl restart', 'paxosctl drain';
 is_member($db3, 'restarted');
 
 # ---- upgrades to the same versions; test/t/upgrade has different ones ----
-$manual->await('ALTER EXTENSION', qr/\A(\d+)\|\1\z/, 'the protocol in use is the newest');
+$manual->await('protocol_speaks', qr/\A(\d+)\|\1\z/, 'the protocol in use is the newest');
 $manual->run($_) for 'paxos_rebuild_text', 'REINDEX DATABASE';
 
 $db3->sql('SET paxos.ddl = tables; CREATE TABLE ordinary AS SELECT 7 AS seven');
-$manual->run('paxosctl remove db3');
-await_removed($db3);
-$manual->run($_) for 'DROP EXTENSION', '/pg_upgrade"';
+$manual->run($_) for "db3, as root\npaxosctl leave", 'DROP EXTENSION', '/pg_upgrade"';
 $manual->take('pg_upgradecluster');    # 074_upgradecluster.pl carries it out
 is_member($db1, 'meanwhile');
 $manual->run($_) for 'paxosctl invite', 'join --address db3';
@@ -69,7 +67,7 @@ is_member($db4, 'demoted and promoted');
 $manual->run('paxosctl remove db4');
 is(voters(), 'db2 db3', 'db4 is removed');
 await_removed($db4);
-$manual->run("db4, as postgres\nSELECT paxos_leave_cluster");
+$manual->run("db4, as root\npaxosctl leave");
 is($db4->sql('SELECT state FROM paxos.status'), 'no cluster', 'and has left');
 $manual->run($_) for 'paxosctl invite', 'join --address db4';
 is_member($db4, 'added again');

@@ -50,7 +50,7 @@ $db2->fails(q{SELECT paxos_table_definition('pg_class')}, '42809', qr/is not a c
 
 # ---- quarantine ----
 start_from_copy(sub { $db3->start; is_member($db3, 'after the copy'); $db3->stop });
-$manual->run('paxos_rejoin');
+$manual->run('paxosctl rejoin');
 is_member($db3, 'an old copy has rejoined');
 start_from_copy(sub { });
 $manual->run('paxos_trust_node');
@@ -112,7 +112,7 @@ $db4->start;
 $db1->kill9;
 $db4->sql('SELECT pg_promote()');
 await_quarantine($db4);
-$manual->run('paxos_leave_cluster', on => 'db4');
+$manual->run('paxosctl leave', on => 'db4');
 join_cluster($db4, ctl_ok($db2, [qw(replace db1)], 'replace')->{out}, qw(--name db4));
 is_member($db4, 'a promoted standby');
 is($db4->sql(q{TABLE ordinary; SELECT string_agg(name, ' ' ORDER BY name) FROM paxos.members}), "7\ndb2 db3 db4", 'with its local table, in place of db1');
@@ -120,24 +120,26 @@ is($db4->sql(q{TABLE ordinary; SELECT string_agg(name, ' ' ORDER BY name) FROM p
 # ---- a majority is lost ----
 $manual->run('pg_dumpall');
 $_->kill9 for $db3, $db4;
-like($manual->attempt('majority_loss()')->{err}, qr/ERROR: .*may lack/s, 'a survivor says what it would keep');
+$db2->poll_sql('SELECT count(*) FROM paxos.members WHERE connected AND NOT self', 0);
+like($manual->attempt("paxosctl recover\n")->{err}, qr/may lack.*would be kept.*--accept-loss/s, 'a survivor says what it would keep');
 is($db2->sql('SELECT voters FROM paxos.status'), 3, 'and changes nothing');
-$manual->run('accept_loss');
+$manual->run("--accept-loss\n");
 is_member($db2, 'alone');
 $db3->start;
-$manual->run($_) for 'paxos_leave_cluster', 'paxosctl invite', 'paxosctl join';
+$manual->run($_) for 'paxosctl leave', "paxosctl invite\n", 'paxosctl join --address';
 is_member($db3, 'an old member in the new cluster');
 
 # ---- all servers are lost ----
 $db2->kill9;
 $manual->erase($_) for $db1, $db3;
 $manual->run($_) for 'paxosctl init', 'pg_restore --exit-on-error';
-$manual->run('paxosctl invite', on => 'db1');
-$manual->run('paxosctl join');
+$manual->run("paxosctl invite\n", on => 'db1');
+$manual->run('paxosctl join --address');
 for my $n ($db1, $db3) { is_member($n, "db$n->{number} of the restored cluster") }
 my $highest = $db1->sql('SELECT max(id) FROM shop.orders');
 cmp_ok($_->sql('INSERT INTO shop.orders DEFAULT VALUES RETURNING id'), '>', $highest++, 'the sequence continues after the rows') for $db1, $db3;
 is($db3->sql(q{SELECT count(*) FROM paxos.replicated_role WHERE rolname = 'web'}), 1, 'the restored role is replicated');
 
+$manual->take('pgbackrest');    # 1343_pgbackrest.pl carries it out
 $manual->all_were_run;
 done_testing;

@@ -104,8 +104,7 @@ END
 
 	# ---- the manual -----------------------------------------------------------------------------------
 	my $manual = PaxosPages->new($c, 'upgrade');
-	$manual->run('paxosctl remove');
-	$n3->poll_sql("SELECT state = 'removed' FROM paxos.status");
+	carry_out($manual->take('paxosctl leave')->{text} =~ s{paxosctl leave}{$build{$old}/paxosctl leave --cluster $old/main}r, 'it leaves');
 	$manual->run('DROP EXTENSION');
 	carry_out("pg_createcluster --start $new main -- --no-sync", "the package of $new brings an empty one");
 	carry_out($manual->take('pg_upgradecluster')->{text} =~ s/\b(15|17)\b/$1 == 15 ? $old : $new/ger, 'the commands of the manual');

@@ -1,0 +1,144 @@
+/*
+ * recover.c
+ *	  paxosctl recover: makes a survivor, or a restored backup, a cluster of one node.
+ *
+ * A backup may be restored on another machine, and on Debian it lacks the configuration files.  The server is therefore
+ * first prepared like a new one (prepare.c), with the certificate authority that is in its data directory.
+ *
+ * The old members quarantine themselves when they hear of a recovery.  So the command refuses while they have a quorum:
+ * a trial of a backup must not stop the cluster that it was taken from.
+ */
+#include <stdlib.h>
+
+#include "certificate.h"
+#include "cluster.h"
+#include "commands.h"
+#include "options.h"
+#include "plan.h"
+#include "prepare.h"
+#include "progress.h"
+#include "report.h"
+#include "server.h"
+
+static Preparation preparation;
+
+static void
+check_majority_is_lost(const Cluster *cluster)
+{
+	if (has_quorum(cluster) && cluster->n_members > 1)
+		fail(EXIT_ERROR,
+			 format("%d of %d voters can be reached.", cluster->voters_up, cluster->voters),
+			 "To add a restored or quarantined server to it, run \"paxosctl rejoin\".  To give the "
+			 "cluster up, stop its other servers first.",
+			 "the cluster has a quorum");
+}
+
+/* The function answers with an error, whose detail says what would be kept. */
+static _Noreturn void
+ask_for_consent(void)
+{
+	const char *hint =
+		"Stop the other servers for good.  If several have survived, choose the one that keeps the "
+		"most.  Then repeat this command with --accept-loss.";
+	PGresult *result;
+
+	if (!library_is_loaded())
+		fail(EXIT_ERROR, NULL, hint,
+			 "a new cluster made from this node alone may lack committed writes");
+	result = try_query(
+		server.conn, format("SELECT %srecover_from_majority_loss()", function_prefix(server.conn)),
+		NO_PARAMETERS);
+	fail_query(server.conn, result,
+			   starts_with(PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY), "a new cluster")
+				   ? hint
+				   : NULL);
+}
+
+static PGresult *
+recover_at_new_address(const Member *self)
+{
+	const char *name =
+		options.name != NULL ? options.name : default_member_name(preparation.address);
+
+	if (query_value(server.conn, "SELECT to_regproc('paxos.recover_as')", NO_PARAMETERS) == NULL)
+		execute(server.conn, "ALTER EXTENSION paxos_ext UPDATE");
+	return query(server.conn, "SELECT * FROM paxos.recover_as(true, $1, $2)",
+				 PARAMETERS(node_conninfo(preparation.address, server.database),
+							name != NULL ? name : self->name));
+}
+
+static void
+recover_step(const void *argument)
+{
+	const Cluster *cluster;
+	const Member *self;
+	PGresult *result;
+
+	(void) node_state();
+	cluster = survey_cluster();
+	self = own_member(cluster);
+	check_majority_is_lost(cluster);
+	if (self != NULL && preparation.address.host != NULL &&
+		(!same_address(self->address, preparation.address) || options.name != NULL))
+		result = recover_at_new_address(self);
+	else
+		result = query(server.conn,
+					   format("SELECT * FROM %srecover_from_majority_loss(true)",
+							  function_prefix(server.conn)),
+					   NO_PARAMETERS);
+	result_add("applied", field(result, 0, "applied"));
+	result_add("kept", field(result, 0, "kept"));
+}
+
+static void
+wait_step(const void *argument)
+{
+	wait_until_caught_up(true);
+}
+
+/* 'self' is NULL if the server cannot say who it is yet. */
+static void
+plan_server(const Member *self)
+{
+	Preparation *p = &preparation;
+
+	if (read_authority() == NULL || (self != NULL && !is_managed(self)))
+	{
+		if (self == NULL || options.address != NULL || options.name != NULL)
+			fail(EXIT_ERROR, "paxosctl does not manage its certificates, or they are missing.",
+				 "Start the server with its former configuration, and omit --address and --name.",
+				 "cannot configure this server");
+		return;
+	}
+	p->database = server.database;
+	p->address = self != NULL && options.address == NULL
+					 ? self->address
+					 : chosen_address((int) strtol(server_setting("port"), NULL, 10));
+	plan_preparation(p);
+}
+
+void
+command_recover(void)
+{
+	const Cluster *cluster = open_for_recovery() ? survey_cluster() : NULL;
+	const Member *self = cluster != NULL ? own_member(cluster) : NULL;
+	bool recovered = self != NULL && cluster->n_members == 1 && member_is_up(self) &&
+					 (options.address == NULL ||
+					  same_address(chosen_address(self->address.port), self->address));
+
+	if (cluster != NULL)
+		check_majority_is_lost(cluster);
+	if (!recovered && (!options.accept_loss || (cluster != NULL && self == NULL)))
+		ask_for_consent();
+	if (!recovered)
+	{
+		plan_server(self);
+		plan_add(recover_step, NULL,
+				 "make this server a new cluster, without the writes that only other members have");
+	}
+	plan_add(wait_step, NULL, "wait until it accepts writes");
+	plan_run();
+
+	note("This server is a cluster of one node.  To add a server, run \"paxosctl invite\" here.");
+	note("A former member must first run \"paxosctl leave --force\".");
+}

@@ -1,0 +1,197 @@
+/*
+ * rolling_restart.c
+ *	  paxosctl restart: restarts this server while its clusters go on.
+ *
+ * A member that is draining is about to stop, and counts as down.  The majority is checked again after this node has
+ * begun to drain.  If the command is run on two servers at once, at least one of them therefore sees the other.
+ *
+ * If the command ends between draining and the restart, it undoes the draining.
+ */
+#include <stdlib.h>
+
+#include "cluster.h"
+#include "commands.h"
+#include "configuration.h"
+#include "drain.h"
+#include "interrupt.h"
+#include "library.h"
+#include "options.h"
+#include "plan.h"
+#include "progress.h"
+#include "report.h"
+#include "restart.h"
+#include "server.h"
+
+static const char **databases;
+static bool has_drained = false;
+
+static bool
+is_draining(const Member *member)
+{
+	for (int i = 0; i < PQntuples(member->alarms); i++)
+	{
+		if (equal(field(member->alarms, i, "alarm"), "draining"))
+			return true;
+	}
+	return false;
+}
+
+static void
+check_majority_stays(const Cluster *cluster)
+{
+	const Member *self = own_member(cluster);
+	Cluster rest = {.voters = cluster->voters};
+	Buffer missing = {0};
+
+	if (options.force || self == NULL || !self->voter || !member_is_up(self))
+		return;
+	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
+	{
+		if (!m->voter || m->self)
+			continue;
+		if (member_is_up(m) && !is_draining(m))
+			rest.voters_up++;
+		else
+			append(&missing, "  Member \"%s\" is %s.", m->name,
+				   is_draining(m) ? "draining" : member_state(m));
+	}
+	if (!has_quorum(&rest))
+		fail(EXIT_NO_QUORUM,
+			 format("Only %d of %d voters would be left.%s", rest.voters_up, rest.voters,
+					contents(&missing)),
+			 missing.length > 0 ? "Bring the other members back first, or use --force."
+								: "Use --force, and accept the outage.",
+			 "the cluster of database \"%s\" would have no quorum during the restart",
+			 server.database);
+}
+
+static void
+undo_draining(void)
+{
+	const char *ignored;
+
+	for (const char **database = databases; has_drained && *database != NULL; database++)
+	{
+		if (try_database(*database, &ignored))
+			(void) undrain_node(server.conn);
+	}
+}
+
+/* Otherwise the shutdown has to write everything, and the cluster lacks a member for longer. */
+static void
+checkpoint_step(const void *argument)
+{
+	execute(server.conn, "CHECKPOINT");
+}
+
+static void
+drain_step(const void *database)
+{
+	use_database(database);
+	if (!equal(node_state(), "member"))
+		return;
+	hold_interrupts(server.conn);
+	has_drained = true;
+	(void) drain_node(server.conn, options.drain_timeout);
+	hold_interrupts(NULL);
+	if (!is_interrupted())
+		check_majority_stays(survey_cluster());
+	if (is_interrupted())
+	{
+		undo_draining();
+		resume_interrupts();
+	}
+}
+
+/* Until then, the restart of another member could still cost the majority. */
+static void
+wait_until_reached(void)
+{
+	const Cluster *cluster = survey_cluster();
+	const Member *self = own_member(cluster);
+	double deadline = seconds_now() + (double) options.timeout;
+
+	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
+	{
+		while (
+			self != NULL && !m->self && m->conn != NULL && member_is_up(m) &&
+			equal(field(try_query(m->conn, "SELECT connected FROM paxos.members WHERE node_id = $1",
+								  PARAMETERS(format("%d", self->id))),
+						0, "connected"),
+				  "f"))
+		{
+			if (seconds_now() > deadline)
+				fail(EXIT_ERROR, NULL, "Run \"paxosctl doctor\".",
+					 "member \"%s\" does not reach this server after its restart", m->name);
+			pause_briefly();
+		}
+	}
+}
+
+static void
+catch_up_step(const void *database)
+{
+	has_drained = false;
+	use_database(database);
+	(void) node_state();
+	wait_until_caught_up(false);
+	wait_until_reached();
+}
+
+static void
+update_step(const void *database)
+{
+	has_drained = false;
+	use_database(database);
+	(void) node_state();
+	execute(server.conn, "ALTER EXTENSION paxos_ext UPDATE");
+}
+
+/* What follows the restart.  Without a quorum there is nothing to catch up with. */
+static void
+plan_return(const char *database)
+{
+	const char *version;
+	const Cluster *cluster;
+
+	use_database(database);
+	cluster = survey_cluster();
+	if (has_quorum(cluster) && !cluster->superseded)
+		plan_add(catch_up_step, database, "wait until the node of database \"%s\" has caught up",
+				 database);
+	version = query_value(server.conn,
+						  "SELECT default_version FROM pg_available_extensions "
+						  "WHERE name = 'paxos_ext' AND installed_version <> default_version",
+						  NO_PARAMETERS);
+	if (version != NULL && !options.no_update)
+		plan_add(update_step, database, "update the extension in database \"%s\" to version %s",
+				 database, version);
+}
+
+void
+command_restart(void)
+{
+	databases = open_cluster_databases(NULL);
+	require_server_files();
+	check_configuration_files();
+	check_library_loads();
+
+	plan_add(checkpoint_step, NULL, "run a checkpoint");
+	for (const char **database = databases; *database != NULL; database++)
+	{
+		use_database(*database);
+		check_majority_stays(survey_cluster());
+		plan_add(drain_step, *database,
+				 "drain the node of database \"%s\", and give open transactions %ld seconds",
+				 *database, options.drain_timeout);
+	}
+	options.restart = true;
+	plan_restart();
+	for (const char **database = databases; *database != NULL; database++)
+		plan_return(*database);
+
+	(void) atexit(undo_draining);
+	plan_run();
+	has_drained = false;
+	note("This server has been restarted.");
+}
