@@ -155,7 +155,7 @@ SELECT current FROM generate_series(1, 2), LATERAL paxos_insert_if_not_exists('s
     CASE WHEN generate_series > 0 THEN '{}'::jsonb END);
 \d seqs
 
--- event triggers are of this node alone: they see the attempt, not the slot
+-- an event trigger fires once for each statement
 CREATE TABLE audit (what text);
 CREATE FUNCTION audit() RETURNS event_trigger LANGUAGE plpgsql AS $$
 BEGIN

@@ -112,6 +112,7 @@
 #include "values/value_text.h"
 #include "writeset/capture.h"
 #include "writeset/propose.h"
+#include "ddl/origin/events.h"
 
 /* A table on its way. */
 typedef struct Becoming
@@ -903,6 +904,7 @@ create_as(PaxosUtility *u, void *arg)
 	}
 	if (paxos_ddl_in_transaction)
 	{
+		paxos_events_note_sent(); /* the temporary table that takes the rows first fires nothing */
 		create_as_part(u, into, nsp);
 		return true;
 	}

@@ -27,7 +27,7 @@
  * Neither rule applies to an event trigger (gate/event_trigger.c), which only a superuser can create.  But the role that issues
  * the DDL can make it call a function of its own, with its search path or a temporary table.  So both apply to that role's functions.
  *
- * An ordinary event trigger fires only in the trial, which is rolled back.  In a replicated database it must
+ * Some event triggers fire only in the trial, which is rolled back (ddl/origin/events.c).  In a replicated database they must
  * therefore not change a table.
  *
  * No state.

@@ -66,6 +66,7 @@
 #include "writeset/on_commit.h"
 #include "writeset/repeat.h"
 #include "writeset/restart.h"
+#include "ddl/origin/events.h"
 
 static struct
 {
@@ -331,7 +332,7 @@ needs_call(Oid function)
 {
 	return paxos_inlining_needs_hook(function) ||
 		   (previous.needs_call != NULL && previous.needs_call(function)) ||
-		   paxos_cascade_needs_hook(function);
+		   paxos_cascade_needs_hook(function) || paxos_events_need_hook(function);
 }
 
 static void
@@ -342,6 +343,7 @@ on_call(FmgrHookEventType event, FmgrInfo *function, Datum *arg)
 		paxos_cascade_on_call(event, function);
 	if (previous.on_call != NULL)
 		previous.on_call(event, function, arg);
+	paxos_events_on_call(event, function);
 	paxos_user_code_on_call(event, function);
 
 	/* Last, because no other event follows an error in this one. */

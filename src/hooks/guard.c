@@ -94,6 +94,7 @@
 #include "tables/table.h"
 #include "writeset/beside.h"
 #include "writeset/capture.h"
+#include "ddl/origin/events.h"
 
 PG_FUNCTION_INFO_V1(paxos_backstop);
 PG_FUNCTION_INFO_V1(paxos_backstop_install);
@@ -412,6 +413,7 @@ route_parts(const PaxosUtility *u, List *parts)
 	ListCell *lc;
 
 	PreventCommandIfReadOnly(CreateCommandName(u->pstmt->utilityStmt));
+	(void) paxos_events_begin();
 	foreach (lc, parts)
 	{
 		PaxosUtility part = *u;
@@ -598,7 +600,7 @@ paxos_guard_utility(PaxosUtility *u)
 	paxos_overloads_resolve(u);
 
 	/* Maintenance runs users' functions, whose statements get none of its exemptions. */
-	PAXOS_WITH_FLAG(paxos_local_statement, false, route_statement(u));
+	PAXOS_WITH_FLAG(paxos_local_statement, false, paxos_events_around(u, route_statement));
 }
 
 static void

@@ -57,6 +57,7 @@
 #include "sequences/owned_catalog.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
+#include "ddl/origin/events.h"
 
 static bool
 is_replicated(const FormData_pg_shdepend *d)
@@ -419,6 +420,7 @@ paxos_owned_execute(PaxosUtility *u, const List *roles)
 	int nest_level;
 	ListCell *lc;
 
+	(void) paxos_events_begin();
 	paxos_utility_try(u);
 
 	nest_level = NewGUCNestLevel();

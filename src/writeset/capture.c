@@ -94,6 +94,7 @@
 #include "writeset/keyless.h"
 #include "writeset/moved_rows.h"
 #include "writeset/spill.h"
+#include "ddl/origin/events.h"
 
 PG_FUNCTION_INFO_V1(paxos_capture);
 
@@ -178,6 +179,9 @@ paxos_writeset_check(void)
 void
 paxos_writeset_local_by(const char *hint)
 {
+	/* An event trigger that keeps a local table must not make all replicated DDL fail. */
+	if (paxos_events_are_firing())
+		return;
 	if (changing && paxos_local_writes == PAXOS_LOCAL_REFUSE)
 		refuse_mixed(hint);
 	if (local == 0)

@@ -32,6 +32,7 @@
 #include "roles/catalog_read.h"
 #include "session/yield.h"
 #include "tables/constraint.h"
+#include "ddl/apply/drop_events.h"
 
 typedef struct Needs
 {
@@ -231,7 +232,7 @@ paxos_utility_past_derived_keys(PlannedStmt *p, const char *sql)
 	running = IsA(stmt, AlterTableStmt) ? &needs : NULL;
 	PG_TRY();
 	{
-		ProcessUtility(p, sql, true, PROCESS_UTILITY_QUERY, NULL, NULL, None_Receiver, NULL);
+		paxos_ddl_process(p, sql);
 	}
 	PG_FINALLY();
 	{

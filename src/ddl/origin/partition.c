@@ -29,9 +29,8 @@
  * there at the same time is a row of a table that was altered: his set is lost.  Rows in
  * other partitions stay where they are, and their writers undisturbed (PAXOS_DDL_BESIDE).
  *
- * Statements are tried on copies of the tables they are about, with those above and below
- * (ddl/trial/copy.c).  A new partition is tried on its parent itself, because copies
- * of all its siblings would make the thousandth a thousand times as dear as the first; that takes a lock
+ * Statements are tried on copies of the tables they are about, with those above and below (ddl/trial/copy.c).  Of a
+ * partition's siblings only the default one is copied.  A new partition is tried on its parent itself; that takes a lock
  * which only other such statements mind.  If there is a default partition this would
  * lock it and read it, so then it is tried on copies, too.  Likewise if foreign keys would lock other tables.
  *
@@ -43,6 +42,8 @@
  */
 #include "postgres.h"
 
+#include "utils/syscache.h"
+#include "partitioning/partbounds.h"
 #include "access/sysattr.h"
 #include "access/table.h"
 #include "access/tableam.h"
@@ -105,6 +106,7 @@
 #include "tables/inheritance.h"
 #include "tables/origin_only.h"
 #include "tables/table.h"
+#include "ddl/origin/events.h"
 
 /* ------------------------------------------------------------------
  * Trees
@@ -136,6 +138,47 @@ add_partners(PaxosDdlOp *op, Oid parent)
 		paxos_ddl_in_transaction = true;
 	foreach (lc, paxos_fkey_partners(parent))
 		paxos_tree_add(op, lfirst_oid(lc), false);
+}
+
+/* For the position of an error.  Repeated values of a list are not stored. */
+static void
+restore_locations(List *stored, const List *typed)
+{
+	ListCell *ls;
+	ListCell *lt;
+
+	if (list_length(stored) != list_length(typed))
+		return;
+	forboth (ls, stored, lt, typed)
+	{
+		if (IsA(lfirst(ls), Const))
+			lfirst_node(Const, ls)->location = exprLocation(lfirst(lt));
+		else
+			lfirst_node(PartitionRangeDatum, ls)->location = exprLocation(lfirst(lt));
+	}
+}
+
+/* Siblings have no copies, so the bound that 'copy' has got in a trial is compared with those of the real parent. */
+static void
+check_among_siblings(const PaxosUtility *u, const PartitionBoundSpec *typed, Oid parent, Oid copy)
+{
+	HeapTuple tuple = SearchSysCacheCopy1(RELOID, ObjectIdGetDatum(copy));
+	Relation rel = table_open(parent, NoLock);
+	ParseState *state = make_parsestate(NULL);
+	PartitionBoundSpec *bound;
+	bool isnull;
+
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "cache lookup failed for relation %u", copy);
+	bound = stringToNode(
+		TextDatumGetCString(SysCacheGetAttr(RELOID, tuple, Anum_pg_class_relpartbound, &isnull)));
+	bound->location = typed->location;
+	restore_locations(bound->listdatums, typed->listdatums);
+	restore_locations(bound->lowerdatums, typed->lowerdatums);
+	restore_locations(bound->upperdatums, typed->upperdatums);
+	state->p_sourcetext = u->query_string;
+	check_new_partition_bound(get_rel_name(copy), rel, bound, state);
+	table_close(rel, NoLock);
 }
 
 /* ------------------------------------------------------------------
@@ -229,7 +272,7 @@ on_copies(CreateStmt *copy, Oid parent, Oid nsp)
 	if (OidIsValid(get_relname_relid(copy->relation->relname, nsp)))
 		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_TABLE),
 						errmsg("relation \"%s\" already exists", copy->relation->relname)));
-	paxos_copy_make(paxos_tree_around(parent));
+	paxos_copy_make(paxos_tree_around_default(parent));
 	paxos_copy_make_schema(nsp);
 	copy->relation->schemaname = paxos_copy_schema(nsp);
 	copy->inhRelations = list_make1(paxos_copy_name(parent));
@@ -378,6 +421,8 @@ create_partition(PaxosUtility *u, void *arg)
 								  copies ? get_namespace_oid(paxos_copy_schema(nsp), false) : nsp);
 		if (!OidIsValid(relid))
 			elog(ERROR, "table \"%s\" was not created", stmt->relation->relname);
+		if (copies && paxos_relation_is_new(relid))
+			check_among_siblings(u, stmt->partbound, parent, relid);
 		if (copies)
 			paxos_ddl_check_trigger_clones(parent, relid);
 
@@ -513,7 +558,7 @@ make_local(Oid table)
 	ListCell *lc;
 
 	/* A crash during the commit can lose the local table, but that has no rows of its own. */
-	if (!paxos_ddl_in_transaction)
+	if (!paxos_ddl_in_transaction || (paxos_events_begin() && !IsTransactionBlock()))
 		(void) set_config_option("paxos.local_writes", "allow", PGC_SUSET, PGC_S_SESSION,
 								 GUC_ACTION_LOCAL, true, ERROR, false);
 	op.kind = PAXOS_DDL_DROP_TABLE;
@@ -913,7 +958,7 @@ paxos_partition_alter(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 		paxos_tree_add(&op, child, true);
 		add_partners(&op, table);
 		around = paxos_tree_around(child);
-		relids = list_concat_unique_oid(paxos_tree_around(table), around);
+		relids = list_concat_unique_oid(paxos_tree_around_default(table), around);
 		below = paxos_tree_below(around, child);
 		if (attach)
 			mind_triggers(below);
@@ -931,6 +976,7 @@ paxos_partition_alter(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 		CommandCounterIncrement();
 		if (attach)
 		{
+			check_among_siblings(u, p->bound, table, paxos_copy_of(child));
 			paxos_ddl_check_trigger_clones(table, child);
 			paxos_partition_check_adopted(child);
 		}

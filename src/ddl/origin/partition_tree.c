@@ -71,8 +71,8 @@ paxos_tree_top(Oid relid)
 }
 
 /* Locked; while a lock was waited for the log may have taken the tree apart. */
-List *
-paxos_tree_around(Oid relid)
+static List *
+lock_above(Oid relid)
 {
 	List *above = paxos_ancestors(relid);
 	List *result = NIL;
@@ -91,7 +91,24 @@ paxos_tree_around(Oid relid)
 	}
 	foreach (lc, above)
 		result = lcons_oid(lfirst_oid(lc), result);
-	return list_concat(result, find_all_inheritors(relid, AccessShareLock, NULL));
+	return result;
+}
+
+List *
+paxos_tree_around(Oid relid)
+{
+	List *above = lock_above(relid);
+
+	return list_concat(above, find_all_inheritors(relid, AccessShareLock, NULL));
+}
+
+List *
+paxos_tree_around_default(Oid relid)
+{
+	List *around = lappend_oid(lock_above(relid), relid);
+	Oid other = get_default_partition_oid(relid);
+
+	return OidIsValid(other) ? list_concat_unique_oid(around, paxos_tree_around(other)) : around;
 }
 
 /* Not looked for again: a partition that has come since has no copy, say. */

@@ -18,6 +18,9 @@ extern Oid paxos_tree_top(Oid relid);
 /* The tables above it, it, and those below it, in this order; locked ACCESS SHARE. */
 extern List *paxos_tree_around(Oid relid);
 
+/* The same, but of those below it only the default partition, with all below that. */
+extern List *paxos_tree_around_default(Oid relid);
+
 /* Of these it and those below it. */
 extern List *paxos_tree_below(List *around, Oid relid);
 

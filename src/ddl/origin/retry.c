@@ -101,6 +101,7 @@
 #include "writeset/propose.h"
 #include "writeset/referred.h"
 #include "writeset/restart.h"
+#include "ddl/origin/events.h"
 
 /* For an answer of the cluster about what this node lacks, when the statement has failed. */
 #define CATCH_UP_US UINT64CONST(5000000)
@@ -384,7 +385,10 @@ paxos_ddl_submit(PaxosDdlOp *op)
 		return false;
 	paxos_ddl_try_drop();
 	if (op->kind != PAXOS_DDL_RAISE)
+	{
 		paxos_ddl_note_issued();
+		paxos_events_note_sent();
+	}
 
 	/* setval() takes effect at once, in a transaction or not, where others know the sequence */
 	began = paxos_now_us();
@@ -747,6 +751,7 @@ void
 paxos_ddl_until_done(PaxosUtility *u, PaxosDdlAttempt function, void *arg)
 {
 	const Node *stmt = u->pstmt->utilityStmt;
+	bool has_triggers = paxos_events_begin();
 	bool outer = paxos_ddl_in_transaction;
 	int outer_names;
 
@@ -761,7 +766,7 @@ paxos_ddl_until_done(PaxosUtility *u, PaxosDdlAttempt function, void *arg)
 	{
 		if (attempt.running)
 			run_nested(u, function, arg);
-		else if (paxos_shared == NULL || !stands_alone(u))
+		else if (paxos_shared == NULL || has_triggers || !stands_alone(u))
 			run_in_transaction(u, function, arg);
 		else
 			run_autocommit(u, function, arg);

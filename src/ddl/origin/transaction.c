@@ -76,6 +76,8 @@
 #include "writeset/capture.h"
 #include "writeset/propose.h"
 #include "writeset/referred.h"
+#include "ddl/origin/events.h"
+#include "ddl/apply/drop_events.h"
 
 bool paxos_ddl_in_transaction = false;
 bool paxos_ddl_computes_rows = false;
@@ -207,6 +209,7 @@ static void
 carry_out(const PaxosDdlOp *op, int place)
 {
 	PaxosReplicated none = {0};
+	CommandTag outer = paxos_ddl_subcommand_of;
 	bool nested = paxos_begin_trying();
 
 	PG_TRY();
@@ -217,11 +220,13 @@ carry_out(const PaxosDdlOp *op, int place)
 								 GUC_ACTION_SAVE, true, ERROR, false);
 		for (int i = 0; i < op->n_tables; i++)
 			paxos_fixed_rows_forget_keys(paxos_table_relid(op->table_ids[i]));
+		paxos_ddl_subcommand_of = paxos_events_begin_step();
 		paxos_ddl_apply(op, PAXOS_OPEN_SLOT, (uint32) place, &none, paxos_shared->node_id);
 		paxos_give_back(before);
 	}
 	PG_FINALLY();
 	{
+		paxos_ddl_subcommand_of = outer;
 		paxos_end_trying(nested);
 	}
 	PG_END_TRY();

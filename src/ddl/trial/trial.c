@@ -10,6 +10,7 @@
  */
 #include "postgres.h"
 
+#include "commands/event_trigger.h"
 #include "access/htup_details.h"
 #include "access/xact.h"
 #include "catalog/namespace.h"
@@ -268,13 +269,22 @@ paxos_trial_begin(PaxosTrial *trial)
 	trial->nest_level = NewGUCNestLevel();
 	(void) set_config_option("default_tablespace", "", PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE,
 							 true, ERROR, false);
+	trial->collects = EventTriggerBeginCompleteQuery();
 	trial->nested = paxos_begin_trying();
+}
+
+static void
+stop_trying(const PaxosTrial *trial)
+{
+	paxos_end_trying(trial->nested);
+	if (trial->collects)
+		EventTriggerEndCompleteQuery();
 }
 
 void
 paxos_trial_end(PaxosTrial *trial)
 {
-	paxos_end_trying(trial->nested);
+	stop_trying(trial);
 	AtEOXact_GUC(true, trial->nest_level);
 	RollbackAndReleaseCurrentSubTransaction();
 	MemoryContextSwitchTo(trial->context);
@@ -286,7 +296,7 @@ abandon(PaxosTrial *trial)
 {
 	ErrorData *error;
 
-	paxos_end_trying(trial->nested);
+	stop_trying(trial);
 	MemoryContextSwitchTo(trial->context);
 	error = CopyErrorData();
 	FlushErrorState();

@@ -16,6 +16,7 @@ typedef struct PaxosTrial
 	ResourceOwner owner;
 	int nest_level;
 	bool nested;
+	bool collects; /* what it does is kept from the event triggers of its statement */
 } PaxosTrial;
 
 extern void paxos_trial_begin(PaxosTrial *trial);

@@ -72,7 +72,7 @@ $c->await_followers;
 # An end without others: what can never be carried out is not tried for ever.
 $n[1]->sql("CREATE SEQUENCE tries; CREATE FUNCTION overtakes() RETURNS event_trigger LANGUAGE plpgsql AS
 	\$\$ BEGIN PERFORM nextval('tries'); RAISE serialization_failure USING MESSAGE = 'overtaken'; END \$\$;
-	CREATE EVENT TRIGGER always ON ddl_command_start WHEN TAG IN ('CREATE INDEX') EXECUTE FUNCTION overtakes()");
+	CREATE EVENT TRIGGER always ON ddl_command_start WHEN TAG IN ('CREATE INDEX') EXECUTE FUNCTION overtakes(); ALTER EVENT TRIGGER always ENABLE ALWAYS");
 like($s->query("CREATE INDEX never ON t (a)"), qr/ERROR:  40001: overtaken/, 'attempts end with the patience');
 cmp_ok($n[1]->sql("SELECT last_value FROM tries"), '>', 2, 'after several');
 

@@ -19,6 +19,7 @@ $n1->sql(<<'SQL');
 CREATE FUNCTION pause() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN LOCK public.gate IN ACCESS SHARE MODE; END';
 CREATE TABLE gate ();
 CREATE EVENT TRIGGER pause ON ddl_command_end WHEN TAG IN ('ALTER TABLE') EXECUTE FUNCTION pause();
+ALTER EVENT TRIGGER pause ENABLE ALWAYS;
 SQL
 my ($gate, $s) = ($n1->session, $n1->session);
 $gate->query('BEGIN; LOCK gate');

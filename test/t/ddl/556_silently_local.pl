@@ -26,10 +26,8 @@ SET paxos.ddl = 'tables';
 CREATE FUNCTION audit() RETURNS event_trigger LANGUAGE plpgsql AS $$BEGIN INSERT INTO public.audit (tag) VALUES (tg_tag); END$$;
 CREATE EVENT TRIGGER audit ON ddl_command_end EXECUTE FUNCTION audit();
 END
-my $lost = qr/event trigger "audit" cannot change table "audit" during replicated DDL/;
-$node->fails($_, '0A000', $lost, "an event trigger would lose its row: $_")
-  for 'CREATE TABLE a (id int)', 'BEGIN; CREATE TABLE a (id int); COMMIT', 'ALTER TABLE t ADD v int', 'CREATE SCHEMA a';
-is($node->sql('CREATE TABLE b () USING heap; SELECT tag FROM audit'), 'CREATE TABLE', 'it works for local DDL');
+$node->sql($_) for 'CREATE TABLE first (id int)', 'BEGIN; ALTER TABLE t ADD v int; COMMIT', 'CREATE SCHEMA a', 'CREATE TABLE b () USING heap';
+is($node->sql(q{SELECT string_agg(tag, ', ') FROM audit}), 'CREATE TABLE, ALTER TABLE, CREATE SCHEMA, CREATE TABLE', 'an event trigger keeps a local table');
 $node->sql('TRUNCATE audit; ALTER EVENT TRIGGER audit ENABLE ALWAYS');
 is($node->sql('CREATE TABLE a (id int); SELECT tag FROM audit'), 'CREATE TABLE', 'with ENABLE ALWAYS the row is written once');
 is($node->sql('TRUNCATE audit; BEGIN; CREATE TABLE c (id int); COMMIT; SELECT tag FROM audit'), 'CREATE TABLE', 'in a transaction, too');

@@ -15,6 +15,7 @@ $n1->sql(<<'SQL');
 CREATE TABLE gate ();
 CREATE FUNCTION pause() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN PERFORM FROM public.gate; END';
 CREATE EVENT TRIGGER pause ON ddl_command_end WHEN TAG IN ('ALTER FUNCTION') EXECUTE FUNCTION pause();
+ALTER EVENT TRIGGER pause ENABLE ALWAYS;
 SQL
 my $gate = $n1->session;
 $gate->query('BEGIN; LOCK gate');

@@ -58,6 +58,7 @@ like($app->query('CREATE TABLE refused (id int PRIMARY KEY) USING paxos'),
 
 $n->sql('ALTER EVENT TRIGGER audit ENABLE');
 fires_as_app('CREATE TABLE plain (id int PRIMARY KEY) USING paxos', 'it can run with its own');
+$n->sql('ALTER EVENT TRIGGER audit ENABLE ALWAYS');
 like($app->query(q{SET hook.command = 'CREATE TEMP TABLE made ()'; CREATE TABLE tried (id int PRIMARY KEY) USING paxos}),
 	qr/cannot execute CREATE TABLE in a function/, 'but the event trigger does not let it run DDL in a trial');
 
@@ -79,7 +80,7 @@ CREATE TEMP TABLE audit (tag text, s pg_temp.span DEFAULT '[0,99999)');
 CREATE INDEX ON audit USING gist (s);
 INSERT INTO audit SELECT '', pg_temp.span(g, g + 1) FROM generate_series(1, 2000) g
 END
-$n->sql('ALTER EVENT TRIGGER audit ENABLE');
+$n->sql('ALTER EVENT TRIGGER audit ENABLE ALWAYS');
 like($app->query(q{SET hook.command = 'CREATE TEMP TABLE made ()'; CREATE TABLE tried (id int PRIMARY KEY) USING paxos}),
 	qr/cannot execute CREATE TABLE in a function/, 'a function that was prepared before the trial cannot run DDL either');
 

@@ -24,8 +24,9 @@ sub finds_own_table
 finds_own_table('ALTER TABLE app.orders ADD tenant int DEFAULT look()');
 $n->sql(<<'SQL');
 SET paxos.ddl = tables;
-CREATE FUNCTION audit() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN PERFORM look(); END';
+CREATE FUNCTION audit() RETURNS event_trigger LANGUAGE plpgsql AS $$BEGIN IF current_setting('session_replication_role') = 'origin' THEN PERFORM look(); END IF; END$$;
 CREATE EVENT TRIGGER audit ON ddl_command_end EXECUTE FUNCTION audit();
+ALTER EVENT TRIGGER audit ENABLE ALWAYS;
 SQL
 finds_own_table($_)
   for 'ALTER TABLE app.orders RENAME tenant TO other',

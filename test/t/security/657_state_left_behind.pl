@@ -11,6 +11,7 @@ GRANT CREATE ON SCHEMA public TO app;
 CREATE FUNCTION helper(t text) RETURNS text LANGUAGE plpgsql AS $$BEGIN RETURN concat(t); END$$;
 CREATE FUNCTION audit() RETURNS event_trigger LANGUAGE plpgsql AS $$BEGIN PERFORM public.helper(tg_tag); END$$;
 CREATE EVENT TRIGGER audit ON ddl_command_end WHEN TAG IN ('CREATE TABLE') EXECUTE FUNCTION audit();
+ALTER EVENT TRIGGER audit ENABLE ALWAYS;
 SQL
 like($n->try(<<'SQL', user => 'app')->{err}, qr/cannot execute CREATE VIEW in a function/, "an expression that was prepared before an event trigger");
 CREATE FUNCTION public.concat(t text) RETURNS text LANGUAGE plpgsql AS

@@ -131,6 +131,6 @@ SQL
 $n->sql('CREATE DOMAIN app.amount AS int CHECK (public.helper() = 1)', user => 'app');
 is($n->try("SET search_path = public; $_")->{err}, '', "no function is compiled as the owner: $_")
   for 'ALTER TABLE of_app_too ADD a int DEFAULT declares()', 'ALTER TABLE of_app_too ADD b int DEFAULT reads()',
-  'SET paxos.ddl = tables; CREATE EVENT TRIGGER observe ON ddl_command_start EXECUTE FUNCTION observe(); ALTER TABLE of_app_too ADD c int';
+  'SET paxos.ddl = tables; CREATE EVENT TRIGGER observe ON ddl_command_start EXECUTE FUNCTION observe(); ALTER EVENT TRIGGER observe ENABLE ALWAYS; ALTER TABLE of_app_too ADD c int';
 
 done_testing;

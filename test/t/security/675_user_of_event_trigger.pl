@@ -41,13 +41,13 @@ SQL
 $n->sql(<<'SQL', user => 'app');
 CREATE FUNCTION pg_temp.tell(tag text) RETURNS bool LANGUAGE plpgsql SET paxos.ddl = 'all' AS $$BEGIN
 	RAISE LOG '% runs as %', tag, current_user;
-	IF tag = 'CREATE TABLE' THEN DROP OWNED BY guest; END IF;
+	IF tag = 'ALTER TABLE' THEN DROP OWNED BY guest; END IF;
 	RETURN true;
 END$$;
 CREATE TEMP TABLE audit (tag text CHECK (pg_temp.tell(tag)));
 ALTER TABLE parent2 ATTACH PARTITION part2 DEFAULT;
 SQL
-like($n->log_since(0), qr/ALTER DEFAULT PRIVILEGES runs as app/, 'DDL within a trigger fires it as the issuer, too');
+like($n->log_since(0), qr/DROP OWNED runs as app/, 'DDL within a trigger fires it as the issuer, too');
 unlike($n->log_since(0), qr/runs as postgres/, 'and never as a superuser');
 
 $n->sql(<<'SQL');

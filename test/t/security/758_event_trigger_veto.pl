@@ -44,10 +44,12 @@ for my $event (qw(ddl_command_start ddl_command_end))
 $n->sql(<<'END');
 CREATE SEQUENCE attempts;
 CREATE FUNCTION conflict() RETURNS event_trigger LANGUAGE plpgsql AS $$BEGIN
+	IF current_setting('session_replication_role') = 'replica' THEN RETURN; END IF;
 	PERFORM paxos.setval('public.t_id_seq', 100, true);
 	IF nextval('public.attempts') = 1 THEN RAISE serialization_failure; END IF;
 END$$;
 CREATE EVENT TRIGGER conflict ON ddl_command_end EXECUTE FUNCTION conflict();
+ALTER EVENT TRIGGER conflict ENABLE ALWAYS;
 END
 is($n->try('CREATE TABLE later (id int PRIMARY KEY) USING paxos')->{sqlstate}, '00000', 'a statement is retried after such a call in its trial');
 

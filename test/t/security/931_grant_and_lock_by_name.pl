@@ -22,6 +22,7 @@ $n->sql(<<'END');
 CREATE FUNCTION pause() RETURNS event_trigger LANGUAGE plpgsql SET paxos.advisory_locks = local
 	AS $$ BEGIN PERFORM pg_advisory_xact_lock_shared(1); PERFORM FROM pg_language; END $$;
 CREATE EVENT TRIGGER pause ON ddl_command_start WHEN TAG IN ('GRANT', 'REVOKE') EXECUTE FUNCTION pause();
+ALTER EVENT TRIGGER pause ENABLE ALWAYS;
 END
 my ($other, $app) = map { $n->session(%app) } 1, 2;
 $other->query('SET paxos.advisory_locks = local');

@@ -37,6 +37,7 @@ CREATE FUNCTION pause() RETURNS event_trigger LANGUAGE plpgsql
 CREATE EVENT TRIGGER pause ON ddl_command_start
 	WHEN TAG IN ('ALTER DOMAIN', 'ALTER TABLE', 'ALTER TYPE', 'CREATE CAST', 'CREATE TABLE', 'CREATE TRIGGER', 'CREATE RULE', 'DROP SEQUENCE')
 	EXECUTE FUNCTION pause();
+ALTER EVENT TRIGGER pause ENABLE ALWAYS;
 SQL
 my ($issuer, $holder) = ($n1->session(%app), $n1->session(%app));
 my $LOCAL = 'SET paxos.ddl = tables; SET default_table_access_method = heap';

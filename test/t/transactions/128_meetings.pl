@@ -52,8 +52,8 @@ $c->await_equal;
 
 # ---- a statement about definitions that is in the log's way --------------------------------
 $n1->sql("CREATE TABLE w (id int PRIMARY KEY, v int) USING paxos");
-$n2->sql_after_barrier("CREATE FUNCTION hold() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_advisory_lock(7); END'");
-$n2->sql("CREATE EVENT TRIGGER hold ON ddl_command_start WHEN TAG IN ('CREATE INDEX') EXECUTE FUNCTION hold()");
+$n2->sql_after_barrier("CREATE FUNCTION hold() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_advisory_lock(7) WHERE inet_client_addr() IS NOT NULL; END'");
+$n2->sql("CREATE EVENT TRIGGER hold ON ddl_command_start WHEN TAG IN ('CREATE INDEX') EXECUTE FUNCTION hold(); ALTER EVENT TRIGGER hold ENABLE ALWAYS");
 my $lock = $n2->session;
 $lock->query("SET paxos.advisory_locks = local; SELECT pg_advisory_lock(7)");
 $s = $n2->session;

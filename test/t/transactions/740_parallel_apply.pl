@@ -140,7 +140,7 @@ is($n1->try("SET statement_timeout = '200ms'; CREATE INDEX ON big (length(repeat
 	'57014', 'so does statement_timeout');
 nothing_left($c, 'failed DDL');
 
-# An event trigger's local changes are lost with the trial run, so they do not make the statement a mixed transaction.
+# An event trigger's local changes do not make the statement a mixed transaction.
 $n1->sql(<<'SQL');
 CREATE TABLE audit (tag text);
 CREATE FUNCTION audit() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN INSERT INTO public.audit VALUES (tg_tag); END $$;

@@ -1,8 +1,8 @@
-# Event triggers fire for a replicated DROP as for other DDL: in a trial where it is issued, and on every node if they are
+# Event triggers fire for replicated DDL as on one server (src/ddl/origin/events.c), and on every node if they are
 # enabled ALWAYS.
 #
 # Fails without each of these:
-#	the origin tries the statement (paxos_ddl_try_drop) ("reports what goes")
+#	steps run as subcommands (paxos_ddl_process) ("reports what goes")
 #	the slot fires them (paxos_drop_events_after) ("ALWAYS")
 use strict;
 use warnings;
@@ -64,6 +64,50 @@ is($c->same_everywhere(q{SELECT string_agg(relname, ' ' ORDER BY relname) FROM p
 	'audited precious', 'and the rest is gone');
 
 $n1->sql("DROP EVENT TRIGGER on_$_") for qw(ddl_command_start ddl_command_end sql_drop);
+
+# The same statements are recorded in a replicated database, and in one without the extension.
+my $recorder = <<'END';
+CREATE SCHEMA s;
+CREATE TABLE s.history (n serial PRIMARY KEY, what text);
+CREATE FUNCTION s.record() RETURNS event_trigger LANGUAGE plpgsql AS $$
+BEGIN
+	IF tg_event = 'ddl_command_end' THEN
+		INSERT INTO s.history (what)
+		SELECT concat(tg_tag, ': ', string_agg(DISTINCT object_identity, ' ')) FROM pg_event_trigger_ddl_commands();
+		PERFORM pg_notify('ddl', tg_tag);
+	ELSIF tg_event = 'sql_drop' THEN
+		INSERT INTO s.history (what) SELECT object_identity FROM pg_event_trigger_dropped_objects() WHERE original ORDER BY 1;
+	ELSIF tg_tag <> 'DROP INDEX' THEN -- CONCURRENTLY must be the first action of its transaction
+		INSERT INTO s.history (what) VALUES (tg_tag);
+	END IF;
+END $$;
+CREATE EVENT TRIGGER at_start ON ddl_command_start EXECUTE FUNCTION s.record();
+CREATE EVENT TRIGGER at_drop ON sql_drop EXECUTE FUNCTION s.record();
+CREATE EVENT TRIGGER at_end ON ddl_command_end EXECUTE FUNCTION s.record();
+END
+$n1->sql('CREATE DATABASE plain');
+$n1->sql($recorder, @$_) for [], [ database => 'plain' ];
+my $listener = $n3->session;
+$listener->query('LISTEN ddl');
+for my $sql (
+	'CREATE TABLE s.a (id serial PRIMARY KEY, v int)', 'CREATE TABLE IF NOT EXISTS s.a ()',
+	'BEGIN; ALTER TABLE s.a ADD w int; INSERT INTO s.a (v) VALUES (1); COMMIT', 'BEGIN; CREATE TABLE s.gone (); ROLLBACK',
+	'ALTER TABLE s.a ADD r float DEFAULT random()', 'ALTER TABLE s.a DROP w', q{COMMENT ON TABLE s.a IS 'x'}, 'ALTER TABLE s.a RENAME v TO x',
+	'CREATE INDEX CONCURRENTLY ON s.a (x)', 'DROP INDEX CONCURRENTLY s.a_x_idx', 'CREATE INDEX i ON s.a (x)', 'GRANT SELECT ON s.a TO app',
+	'CREATE VIEW s.v AS TABLE s.a', 'CREATE MATERIALIZED VIEW s.m AS TABLE s.a', 'CREATE TABLE s.copy AS TABLE s.a',
+	'CREATE TABLE s.p (id int) PARTITION BY LIST (id)', 'CREATE TABLE s.p1 PARTITION OF s.p DEFAULT', 'ALTER TABLE s.p DETACH PARTITION s.p1',
+	q{CREATE TYPE s.e AS ENUM ('a')}, q{ALTER TYPE s.e ADD VALUE 'b'}, 'CREATE SEQUENCE s.q', 'ALTER SEQUENCE s.q INCREMENT 2',
+	'CREATE FUNCTION s.f() RETURNS int RETURN 1', 'ALTER FUNCTION s.f OWNER TO app', 'DROP TABLE s.p, s.p1', 'DROP TYPE s.e',
+	'DROP VIEW IF EXISTS s.missing', 'DROP VIEW s.v', 'CREATE SCHEMA z CREATE TABLE t (id int)', 'DROP TABLE z.t', 'DROP SCHEMA z')
+{
+	my $read = q{WITH h AS (DELETE FROM s.history RETURNING *) SELECT string_agg(what, '; ' ORDER BY n) FROM h};
+	$n1->sql($sql, database => 'plain');
+	$n2->sql($sql);
+	is($n3->sql($read), $n1->sql($read, database => 'plain'), "the events of $sql");
+}
+is(scalar(() = $listener->query('SELECT') =~ /payload "CREATE VIEW"/g), 1, 'a notification reaches another node, once');
+$n1->sql('DROP FUNCTION s.record CASCADE');
+
 $_->sql('SET paxos.ddl = tables; CREATE TABLE audit (what text) USING heap; GRANT INSERT ON audit TO app') for @n;
 $n1->sql(<<'END');
 CREATE FUNCTION audit() RETURNS event_trigger LANGUAGE plpgsql AS $$
