@@ -58,6 +58,23 @@ $n3->sql("DROP TABLE m6, m1_at_idx");
 $n1->fails("ALTER TABLE m1 ADD COLUMN x int", '42809', qr/cannot add column to a partition/, 'what PostgreSQL refuses on a partition is refused');
 $n1->fails("DROP INDEX m2_what_id_region_idx", '2BP01', qr/requires it/, 'also of its indexes');
 $n2->fails("CREATE TABLE m5 PARTITION OF m FOR VALUES IN (4, 5)", '42P17', qr/would overlap/, 'and of bounds');
+
+# Siblings are not copied for the trial, so a statement uses as many OIDs with any number of them.
+$n2->sql('CREATE TABLE wide (k int PRIMARY KEY) PARTITION BY RANGE (k) USING paxos; CREATE TABLE wide_rest PARTITION OF wide DEFAULT;'
+	  . 'CREATE TABLE wide_new (k int PRIMARY KEY) USING paxos');
+my @oids;
+for my $first (0, 10)
+{
+	$n2->sql(join ';', map { "CREATE TABLE wide_$_ PARTITION OF wide FOR VALUES FROM ($_) TO ($_ + 1)" } $first .. $first + 9);
+	my $next = q{CREATE TEMP TABLE mark (); SELECT 'mark'::regclass::oid; DROP TABLE mark};
+	my ($from, $to) = split /\n/, $n2->sql(
+		"$next; ALTER TABLE wide ATTACH PARTITION wide_new FOR VALUES FROM (50) TO (60); ALTER TABLE wide DETACH PARTITION wide_new; $next");
+	push @oids, $to - $from;
+}
+cmp_ok($oids[1], '<', $oids[0] + 10, 'the cost of ATTACH and DETACH does not grow with the siblings');
+$n2->fails("$_ FOR VALUES FROM (19) TO (21)", '42P17', qr/would overlap partition "wide_19"/, "which still count: $_")
+  for 'ALTER TABLE wide ATTACH PARTITION wide_new', 'CREATE TABLE wide_more PARTITION OF wide';
+$n2->sql('DROP TABLE wide, wide_new');
 $n2->fails("CREATE TABLE m5 PARTITION OF m FOR VALUES IN (5) USING heap", '0A000', qr/access method "heap"/, 'no local partition');
 $n2->sql("CREATE TABLE here (id int) PARTITION BY LIST (id); CREATE TABLE here1 PARTITION OF here FOR VALUES IN (1); CREATE TABLE alone (region int)");
 $n2->fails("ALTER TABLE m ATTACH PARTITION alone FOR VALUES IN (5)", '0A000', qr/cannot be a partition of a consensus table/, 'nor one that was made before');
