@@ -10,6 +10,7 @@
 # - An INSERT in autocommit can be retried, and then draws more numbers from a sequence.  Such statements get a transaction block.
 # - Privileges can be listed in another order.
 # - The sequence of an identity column that LIKE has copied has the type of the column, not bigint.
+# - A generated name can lack the number that PostgreSQL appends if another table has a constraint of that name.  The seed ends there.
 # - The text of messages, and notices, are not compared.
 # - An expression can be printed as after a dump and restore.
 use strict;
@@ -52,6 +53,7 @@ my @KNOWN = (
 	# The statement has two faults, and each side reports another.
 	[ qr/^(?:ALTER|CREATE|DROP)/, qr/ERROR (?:0A|2B|3F|42|55)/, qr/42501|55006/ ],
 	[ qr/^CREATE/, qr/42501/, qr/42P07|3F000/ ],
+	[ qr/PARTITION/, qr/ERROR (?:0A|42)/, qr/42P17/ ],
 	[ qr/^INSERT .*\), \(/, qr/ERROR 2[23]/, qr/^2[23]/ ],
 	[ qr/ TYPE /, qr/0A000 cannot alter type of a column used (?:by|in a )/, qr/^(?:2|42)/ ],
 	[ qr/^ALTER TABLE .*, (?:ADD|ALTER|DROP|VALIDATE) /, qr/ERROR (?:0A|2|42|55)/, qr/^(?:0A|2|42|55)/ ],
@@ -167,13 +169,18 @@ sub comparable
 	return [ map { s/::(?:character varying|double precision|timestamp with(?:out)? time zone|\w+)(?:\(\d+\))?(?:\[\])?|[()]//gr } @lines ];
 }
 
+# Returns false if they differ in generated names alone.
 sub compare_catalogs
 {
 	my ($node) = @_;
 	$sessions[ $node - 1 ]->simple('SELECT public.paxos_barrier()');
 	my @differences = PaxosSchemaFile::compare_lines("node $node", comparable(catalog_of($sessions[ $node - 1 ])), 'PostgreSQL', comparable(@catalog));
-	die join("\n", 'the catalogs differ', @differences) . "\n" if @differences;
-	return;
+	return 1 if !@differences;
+	my %balance;
+	$balance{ s/^only [^:]*: //r =~ s/_(?:check|key|fkey|idx|excl)\K\d+//gr } += /^only PostgreSQL/ ? 1 : -1 for @differences;
+	die join("\n", 'the catalogs differ', @differences) . "\n" if grep { $_ != 0 } values %balance;
+	$count{'seeds that end at a generated name'}++;
+	return 0;
 }
 
 # With an odd seed most statements are those of the database's owner, and with an even one those of a superuser.
@@ -199,9 +206,9 @@ sub run_statements
 		both($node, "SET ROLE $role") if $role;
 		(rand() < 0.12 ? \&transaction_block : \&one_statement)->($node);
 		both($node, "SET ROLE $usual_role") if $role;
-		compare_catalogs(pick(1, 2, 3)) if "@catalog" ne $before;
+		return 0 if "@catalog" ne $before && !compare_catalogs(pick(1, 2, 3));
 	}
-	return;
+	return 1;
 }
 
 sub compare_finally
@@ -216,7 +223,7 @@ sub compare_finally
 for my $seed ($first_seed .. $first_seed + $rounds - 1)
 {
 	($cluster, $plain) = PaxosSchemaFile::start_both("autovacuum = off\njit = off\n");
-	if (!ok(eval { run_statements($seed); compare_finally(); 1 }, "seed $seed: a replicated database behaves like PostgreSQL"))
+	if (!ok(eval { compare_finally() if run_statements($seed); 1 }, "seed $seed: a replicated database behaves like PostgreSQL"))
 	{
 		my ($difference, $file) = ($@, "$cluster->{dir}/statements.sql");
 		open my $out, '>', $file or die "$file: $!\n";
