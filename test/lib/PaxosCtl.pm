@@ -19,12 +19,14 @@ use strict;
 use warnings;
 
 use Exporter 'import';
+use File::Basename qw(dirname);
+use File::Temp qw(tempdir);
 use JSON::PP;
 use PaxosCluster;
 use POSIX ();
 use Test::More;
 
-our @EXPORT = qw(@here empty_servers start_program finish_program paxosctl ctl_ok ctl_fails invite join_cluster follow_doctor psql try_psql slurp spew);
+our @EXPORT = qw(@here empty_servers start_program finish_program paxosctl ctl_ok ctl_fails invite join_cluster follow_doctor copy_installation psql try_psql slurp spew);
 
 # The options of init and join that keep a server on this machine.
 our @here = ('--address', '127.0.0.1');
@@ -40,7 +42,7 @@ sub spew
 	return;
 }
 
-# suffix: is added to the name of each server's directory.  ground: as for PaxosCluster.
+# suffix: is added to the name of each server's directory.  ground, builds: as for PaxosCluster.
 sub empty_servers
 {
 	my ($count, %opt) = @_;
@@ -54,7 +56,21 @@ sub empty_servers
 			  . "\nlog_statement = all\nlog_parameter_max_length_on_error = -1\n");
 		spew("$d/pg_hba.conf", "host all postgres 127.0.0.1/32 trust\nhost all all 127.0.0.1/32 scram-sha-256\n");
 	};
-	return PaxosCluster->new(nodes => $count, extension => 0, prepare => $prepare, ground => $opt{ground});
+	return PaxosCluster->new(nodes => $count, extension => 0, prepare => $prepare, %opt{qw(ground builds)});
+}
+
+# Copies a staged PostgreSQL, so that a test can change its files.  Returns the copy's bindir, pkglibdir and sharedir.
+sub copy_installation
+{
+	my ($bindir) = @_;
+	open my $output, '-|', "$bindir/pg_config", qw(--bindir --pkglibdir --sharedir) or die "pg_config: $!\n";
+	chomp(my @directories = <$output>);
+	close $output;
+	my $top = $directories[0];
+	$top = dirname($top) while grep { index($_, "$top/") != 0 } @directories;
+	my $copy = tempdir('installation-XXXX', DIR => $ENV{TMPDIR}, CLEANUP => 1);
+	system('cp', '-a', "$top/.", $copy) == 0 or die "could not copy $top\n";
+	return map { $copy . substr($_, length $top) } @directories;
 }
 
 my $runs = 0;

@@ -21,6 +21,8 @@ for my $arguments ("join --token $token", "join --token-file=$token", "join --na
 like(ctl_ok($n2, [ 'join', @here, '--dry-run', $token ], 'a token as the argument')->{err}, qr/warning: a token on the command line/, 'gets a warning');
 spew("$n2->{dir}/token", "$token\n");
 unlike(ctl_ok($n2, [ 'join', @here, '--dry-run', '--token-file', "$n2->{dir}/token" ], 'a token in a file')->{err}, qr/warning/, 'gets none');
+ctl_ok($n2, [ 'join', @here, '--dry-run' ], 'a token after empty lines', input => "\n \r\n$token\r\n");
+ctl_fails($n2, [ 'join', @here ], 7, qr/no token was given/, 'empty lines only', input => "\n\n");
 
 # ---- a terminal ----
 
@@ -35,10 +37,19 @@ sub screen { 1 while sysread($terminal, $screen, 4096, length $screen); return $
 
 my $run = start_program($n2, [ 'sh', '-c', "exec paxosctl join @here --restart <$device 2>$device" ]);
 PaxosCluster::poll('the prompt', sub { screen() =~ /Token: / });
-syswrite($terminal, "$token\n");
+syswrite($terminal, "\n$token\n");
 PaxosCluster::poll('the end', sub { screen(); PaxosCluster::process_state($run->{pid}) eq 'Z' });
-is(finish_program($run)->{code}, 0, 'join asks for the token') or diag(screen());
+is(finish_program($run)->{code}, 0, 'join asks for the token, and skips an empty line') or diag(screen());
 is(index(screen(), $secret), -1, 'does not echo it');
 like($screen, qr/\r\[#{24}\] 100%/, 'and shows a progress bar');
+
+# ---- a restart command that asks for a password, as sudo does ----
+
+my $asks = 'echo Password: >/dev/tty; read -r word </dev/tty; [ "$word" = sesame ] && pg_ctl restart -s -l "$PGDATA/log"';
+$run = start_program($n2, [ 'setsid', 'sh', '-c', "exec paxosctl restart --force --restart-command '$asks' <>$device >&0 2>&0" ]);
+PaxosCluster::poll('the question', sub { screen() =~ /Password:/ });
+syswrite($terminal, "sesame\n");
+PaxosCluster::poll('the end', sub { screen(); PaxosCluster::process_state($run->{pid}) eq 'Z' });
+is(finish_program($run)->{code}, 0, 'the restart command gets the terminal') or diag(screen());
 
 done_testing;

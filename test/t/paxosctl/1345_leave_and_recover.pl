@@ -1,0 +1,54 @@
+# paxosctl leave, rejoin and recover: what they refuse, and that they can be repeated.  test/t/manual has their ordinary use.
+use strict;
+use warnings;
+use PaxosCtl;
+use Test::More;
+
+my $c = empty_servers(3);
+my ($n1, $n2, $n3) = $c->nodes;
+ctl_ok($n1, [ 'init', @here, qw(--dbname app --replicate-database --restart) ], 'init');
+$c->{database} = 'app';
+$n1->sql('CREATE TABLE t (id serial PRIMARY KEY); INSERT INTO t DEFAULT VALUES');
+ctl_fails($n1, ['leave'], 1, qr/No other voter.*--force/s, 'the only member does not drop the only copy');
+join_cluster($_, invite($n1)) for $n2, $n3;
+
+sub members { my ($n) = @_; return $n->sql_after_barrier('SELECT count(*) FILTER (WHERE voter) FROM paxos.members') }
+sub does_nothing { my ($n, @command) = @_; return unlike(ctl_ok($n, \@command, "@command is repeated")->{err}, qr/- (?:drop|make)/, 'and changes nothing') }
+
+# ---- the leader, which holds the sequence, leaves ----
+like(ctl_ok($n1, [qw(leave --dry-run)], 'a dry run')->{err}, qr/drain.*remove member.*drop the consensus tables/s, 'lists the steps');
+ctl_ok($n1, ['leave'], 'leave');
+is(members($n2) . $n2->sql('INSERT INTO t DEFAULT VALUES RETURNING id'), '22', 'two members are left, and no number is skipped');
+is($n1->sql(q{SELECT to_regclass('t') IS NULL, state, (SELECT count(*) FROM paxos.alarms) FROM paxos.status}), 't|no cluster|0', 'the server is free');
+does_nothing($n1, 'leave');
+join_cluster($n1, invite($n2));
+
+# ---- a removed node rejoins ----
+ctl_ok($n2, [qw(remove node3)], 'remove');
+$n3->poll_sql('SELECT state FROM paxos.status', 'removed');
+is(ctl_ok($n3, [qw(rejoin --json)], 'rejoin')->{json}{name}, 'node3', 'under its name');
+is(members($n3) . $n3->sql('SELECT count(*) FROM t'), '32', 'with its vote and the data');
+does_nothing($n3, 'rejoin');
+
+# ---- a majority is lost ----
+$n2->kill9;
+ctl_fails($n3, ['leave'], 1, qr/Only 1 of the other 2 voters.*--force/s, 'a member does not take the majority with it');
+ctl_fails($n3, [qw(recover --accept-loss)], 1, qr/has a quorum/, 'nor recover while there is one');
+$n1->kill9;
+$n3->poll_sql('SELECT count(*) FROM paxos.members WHERE connected AND NOT self', 0);
+ctl_ok($n3, [qw(recover --accept-loss --dry-run)], 'a dry run');
+ctl_fails($n3, [ qw(recover --accept-loss --address), '127.0.0.1:' . PaxosCluster::free_port() ], 1, qr/could not reach this server/, 'a wrong address');
+is($n3->sql('SELECT voters FROM paxos.status'), 3, 'neither has recovered');
+my $result = ctl_ok($n3, [qw(recover --accept-loss --json)], 'recover')->{json};
+cmp_ok($result->{kept}, '>=', $result->{applied}, 'says what it has kept');
+is($n3->sql('INSERT INTO t DEFAULT VALUES; SELECT count(*) FROM t'), 3, 'the node writes');
+does_nothing($n3, qw(recover --accept-loss));
+
+# ---- an old member returns ----
+$n1->start;
+$n1->poll_sql(q{SELECT count(*) FROM paxos.alarms WHERE alarm = 'superseded'}, 1);
+ctl_fails($n1, ['rejoin'], 1, qr/superseded.*leave --force/s, 'it cannot rejoin');
+ctl_fails($n1, ['leave'], 1, qr/quarantined.*--force/s, 'and keeps its tables');
+ctl_ok($n1, [qw(leave --force)], 'until it is forced');
+
+done_testing;

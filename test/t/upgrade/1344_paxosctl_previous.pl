@@ -1,0 +1,101 @@
+# paxosctl accepts every option of release 1.2, and prints each of its JSON fields, as that release's program shows them.
+# It also upgrades a cluster of 1.2 with one command on each server.
+use strict;
+use warnings;
+use File::Basename qw(basename);
+use PaxosCtl;
+use Test::More;
+
+my $previous = $ENV{PAXOS_PREVIOUS_BINDIR} or die "PAXOS_PREVIOUS_BINDIR is not set (run scripts/test)\n";
+my ($bindir, $libdir, $sharedir) = copy_installation($previous);
+my $c = empty_servers(3, builds => [ ($bindir) x 3 ]);
+my ($n1, $n2, $n3) = $c->nodes;
+
+sub old { my ($n, $arguments, %opt) = @_; return finish_program(start_program($n, [ "$previous/paxosctl", @$arguments ], %opt)) }
+
+# ---- options ----
+like(old($n1, ['--version'])->{out}, qr/ 1\.2$/, 'the program of 1.2');
+my @commands = (old($n1, ['--help'])->{out} =~ /^Commands:\n(.*?)^$/ms)[0] =~ /^  (\w+)/mg;
+is(scalar @commands, 9, 'has nine commands');
+for my $command (@commands)
+{
+	my $help = old($n1, [ $command, '--help' ])->{out};
+	my @options;
+	while ($help =~ /^  (?:(-\w),)? +(--[\w-]+)(=)?/mg)
+	{
+		my ($letter, $name, $has_value) = ($1, $2, $3);
+		push @options, map { [ $_, $has_value ? '1s' : () ] } $letter // (), $name if $name !~ /^--(?:help|version)$/;
+	}
+
+	# The arguments are checked after the options, and end the command.
+	my @rejected = grep { paxosctl($n1, [ $command, @$_, qw(one two) ])->{err} !~ /too many arguments/ } @options;
+	is(join(', ', map { "@$_" } @rejected), '', "$command: " . @options . ' options');
+	cmp_ok(scalar @options, '>=', 12, 'which include the common ones');
+}
+unlike(paxosctl($n1, [qw(status --force one two)])->{err}, qr/too many arguments/, 'a wrong option would have shown');
+
+# ---- JSON ----
+
+# The paths of all fields, each with its type unless it is null.
+sub fields
+{
+	my ($value, $path) = @_;
+	return map { fields($_, "$path\[]") } @$value if ref $value eq 'ARRAY';
+	return map { ("$path.$_", fields($value->{$_}, "$path.$_")) } keys %$value if ref $value eq 'HASH';
+	return () if !defined $value;
+	my $text = JSON::PP->new->allow_nonref->encode($value);
+	return "$path is " . ($text =~ /^"/ ? 'text' : $text =~ /^[tf]/ ? 'boolean' : 'a number');
+}
+
+sub same_fields
+{
+	my ($old, $new, $name) = @_;
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+	my %new = map { $_ => 1 } fields($new->{json} // die("$name: $new->{err}\n"), '');
+	my @missing = grep { !$new{$_} } fields($old->{json} // die("$name: $old->{err}\n"), '');
+	is(join(', ', $new->{code}, @missing), $old->{code}, "$name: the exit code and the fields") or diag("$old->{err}\n$new->{err}");
+	return $new->{json};
+}
+
+# Runs a command with the old program, and then with the new one.
+sub compare
+{
+	my ($n, @arguments) = @_;
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+	return same_fields(old($n, [ @arguments, '--json' ]), paxosctl($n, [ @arguments, '--json' ]), "@arguments");
+}
+
+my @join = ('join', @here, qw(--restart --json));
+compare($n1, 'status');
+compare($n1, 'init', @here, qw(--dbname app --replicate-database --restart));
+$c->{database} = 'app';
+$n1->sql('CREATE TABLE t (id serial PRIMARY KEY)');
+same_fields(old($n2, \@join, input => compare($n1, 'invite')->{token}), paxosctl($n3, \@join, input => old($n1, ['invite'])->{out}), 'join');
+PaxosCluster::poll('all are up', sub { paxosctl($n1, ['status'])->{code} == 0 });
+compare($n1, @$_) for ['status'], [qw(replace node3)], [qw(transfer node2)], ['renew'], [qw(remove node3 --dry-run)], [qw(remove nobody)];
+
+# ---- the upgrade ----
+my (undef, $new_libdir, $new_sharedir) = copy_installation($PaxosCluster::BINDIR);
+rename "$new_libdir/paxos_ext.so", "$libdir/paxos_ext.so" or die "rename: $!\n";
+rename $_, "$sharedir/extension/" . basename($_) or die "rename: $!\n" for glob "$new_sharedir/extension/paxos_ext*";
+my $version = q{SELECT extversion FROM pg_extension WHERE extname = 'paxos_ext'};
+
+ctl_fails($n1, ['drain'], 1, qr/cannot drain.*paxosctl restart/s, '1.2 cannot drain');
+ctl_ok($n1, [qw(restart --no-update)], '--no-update');
+is($n1->sql($version), '1.2', 'keeps the extension');
+for my $n ($n2, $n1, $n3)
+{
+	ctl_ok($n, ['restart'], "node $n->{number} is restarted");
+	is($n->sql($version), '1.3', 'and has the new extension');
+	$_->sql('INSERT INTO t DEFAULT VALUES') for $c->nodes;
+}
+$_->poll_sql('SELECT protocol_version = protocol_speaks FROM paxos.status') for $c->nodes;
+is($n2->sql('SELECT count(*) FROM t'), 9, 'all nodes have written after each step');
+
+# ---- the fields that need a problem ----
+$n3->stop;
+$_->poll_sql(q{SELECT NOT connected AND last_error IS NOT NULL FROM paxos.members WHERE name = 'node3'}) for $n1, $n2;
+compare($n1, $_) for qw(status doctor);
+same_fields(old($n1, [qw(remove node3 --json)]), paxosctl($n1, [qw(remove node2 --json)]), 'remove');
+
+done_testing;
