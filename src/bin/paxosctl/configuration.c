@@ -379,13 +379,15 @@ plan_hba_file(const char *database)
 			   path));
 }
 
+/* An unknown setting of paxos_ext may be for the next version, and does not keep the server from starting. */
 void
 check_configuration_files(void)
 {
 	const char *error = query_value(
 		server.conn,
 		"SELECT format('Line %s of \"%s\": %s.', sourceline, sourcefile, error) FROM pg_file_settings "
-		"WHERE error IS NOT NULL AND NOT EXISTS "
+		"WHERE error IS NOT NULL AND (name LIKE 'paxos.%' AND current_setting(name, true) IS NULL) IS NOT TRUE "
+		"AND NOT EXISTS "
 		"(SELECT FROM pg_settings s WHERE s.context = 'postmaster' AND "
 		"(lower(s.name) = lower(pg_file_settings.name) OR strpos(error, s.name) > 0)) "
 		"UNION ALL SELECT format('Line %s of pg_hba.conf: %s.', line_number, error) "

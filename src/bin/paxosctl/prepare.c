@@ -12,13 +12,13 @@
 #include "certificate.h"
 #include "configuration.h"
 #include "files.h"
-#include "library.h"
 #include "options.h"
 #include "plan.h"
 #include "prepare.h"
 #include "report.h"
 #include "restart.h"
 #include "server.h"
+#include "trial.h"
 
 #define MAX_NAME_LENGTH 63
 

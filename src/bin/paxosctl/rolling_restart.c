@@ -14,13 +14,13 @@
 #include "configuration.h"
 #include "drain.h"
 #include "interrupt.h"
-#include "library.h"
 #include "options.h"
 #include "plan.h"
 #include "progress.h"
 #include "report.h"
 #include "restart.h"
 #include "server.h"
+#include "trial.h"
 
 static const char **databases;
 static bool has_drained = false;
@@ -174,6 +174,7 @@ command_restart(void)
 	databases = open_cluster_databases(NULL);
 	require_server_files();
 	check_configuration_files();
+	check_settings_are_valid();
 	check_library_loads();
 
 	plan_add(checkpoint_step, NULL, "run a checkpoint");

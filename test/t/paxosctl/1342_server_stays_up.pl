@@ -62,8 +62,8 @@ for my $signal (qw(INT HUP))
 $pid = $n->postmaster_pid;
 ctl_fails($n, ['restart'], 5, qr/would have no quorum.*--force/s, 'the only node needs --force');
 with_broken_library(sub { ctl_fails($n, [qw(restart --force)], 1, qr/could not start with the installed/, 'the installed library is tried, not the loaded one') });
-$n->conf('work_mem = plenty');
-ctl_fails($n, [qw(restart --force)], 1, qr/configuration has an error/, 'and so is the configuration');
+$n->conf('shared_buffers = plenty');
+ctl_fails($n, [qw(restart --force)], 1, qr/configuration has an error.*shared_buffers/s, 'and so is the configuration');
 is($n->postmaster_pid, $pid, 'the server was left alone');
 
 done_testing;
