@@ -222,6 +222,9 @@ execute(PaxosCommand *command, px_slot slot, uint32 index, px_node origin, px_by
 		case PAXOS_COMMAND_VERIFY:
 			paxos_verify_apply(&command->u.verify, slot, result);
 			break;
+		case PAXOS_COMMAND_ANALYZE:
+			*result = (PaxosCommandResult){.applied = true};
+			break;
 		case PAXOS_COMMAND_SET:
 			paxos_execute_set(&command->u.set, command->version, slot, origin, result);
 			break;

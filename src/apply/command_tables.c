@@ -68,6 +68,8 @@ paxos_touched_require_order(const PaxosCommand *command)
 		case PAXOS_COMMAND_SET:
 			require_order_of_set(&command->u.set);
 			break;
+		case PAXOS_COMMAND_ANALYZE:
+			break;
 		case PAXOS_COMMAND_PART:
 			break; /* kept until its set comes, which names its tables */
 	}

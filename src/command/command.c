@@ -16,6 +16,7 @@
  *	ddl:		u8 kind | str sql | str schema | str owner
  *				| u16 count | count * i64 table id | since format 2 more (put_ddl())
  *	verify:		i64 table id
+ *	analyze:	u16 count * (str schema | str table)
  *	set:		u64 base | u64 snapshot | u64 number of its parts | u32 how many
  *				| tables | for each of the five holds: u32 count * u64 key | rows
  *				| since format 3: [u32 first part with its rows | u32 first with steps | u32 last
@@ -478,6 +479,14 @@ put_verify(StringInfo buf, const PaxosVerifyOp *op)
 	}
 }
 
+static void
+put_analyze(StringInfo buf, const PaxosAnalyzeOp *op)
+{
+	paxos_put_uint(buf, op->n_tables, 2);
+	for (int i = 0; i < 2 * op->n_tables; i++)
+		paxos_put_string(buf, op->names[i]);
+}
+
 char *
 paxos_command_encode(const PaxosCommand *command, Size *len)
 {
@@ -518,6 +527,9 @@ paxos_command_encode(const PaxosCommand *command, Size *len)
 			break;
 		case PAXOS_COMMAND_VERIFY:
 			put_verify(&buf, &command->u.verify);
+			break;
+		case PAXOS_COMMAND_ANALYZE:
+			put_analyze(&buf, &command->u.analyze);
 			break;
 		case PAXOS_COMMAND_SET:
 			put_set(&buf, &command->u.set);
@@ -636,6 +648,16 @@ get_keyed_list(PaxosReader *r, PaxosKeyedList *list, const Verbs *verbs)
 	list->ops = palloc0(sizeof(PaxosKeyedOp) * Max(count, 1));
 	for (uint32 i = 0; i < count && !r->bad; i++)
 		get_keyed(r, &list->ops[i], verbs);
+}
+
+static void
+get_analyze(PaxosReader *r, PaxosAnalyzeOp *op)
+{
+	r->bad |= r->version < PAXOS_VERSION_1_3;
+	op->n_tables = paxos_get_count(r, 2, 4 + 4);
+	op->names = palloc0(sizeof(char *) * (2 * op->n_tables + 1));
+	for (int i = 0; i < 2 * op->n_tables && !r->bad; i++)
+		op->names[i] = paxos_get_string_required(r);
 }
 
 static void
@@ -1075,6 +1097,10 @@ paxos_command_decode(const char *bytes, Size len, PaxosCommand *command)
 		case PAXOS_COMMAND_VERIFY:
 			command->kind = PAXOS_COMMAND_VERIFY;
 			get_verify(&r, &command->u.verify);
+			break;
+		case PAXOS_COMMAND_ANALYZE:
+			command->kind = PAXOS_COMMAND_ANALYZE;
+			get_analyze(&r, &command->u.analyze);
 			break;
 		case PAXOS_COMMAND_SET:
 			if (version < PAXOS_VERSION_SETS)

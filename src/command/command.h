@@ -26,7 +26,8 @@ typedef enum PaxosCommandKind
 	PAXOS_COMMAND_LIST = 4,
 	PAXOS_COMMAND_SET = 5,
 	PAXOS_COMMAND_TXN = 6,
-	PAXOS_COMMAND_PART = 7
+	PAXOS_COMMAND_PART = 7,
+	PAXOS_COMMAND_ANALYZE = 8 /* from version 5 on */
 } PaxosCommandKind;
 
 static inline bool
@@ -299,6 +300,13 @@ typedef struct PaxosVerifyOp
 	PaxosVerifyReport *reports;
 } PaxosVerifyOp;
 
+/* Changes nothing: the other nodes analyze these tables in the background (analyze/origin.c). */
+typedef struct PaxosAnalyzeOp
+{
+	int n_tables;
+	char **names; /* the schema and the name of each, in turn */
+} PaxosAnalyzeOp;
+
 /*
  * How a transaction holds a row: the first four are PostgreSQL's row locks, in their
  * order (LockTupleMode), a change among them.  READ is what a serializable
@@ -487,6 +495,7 @@ typedef struct PaxosCommand
 		PaxosWriteSet set;
 		PaxosTxn txn;
 		PaxosSetPart part;
+		PaxosAnalyzeOp analyze;
 	} u;
 } PaxosCommand;
 

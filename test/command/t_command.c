@@ -437,6 +437,14 @@ test_commands(void)
 	   "a verification is decoded to what it was");
 	torment(bytes, len, command_is_canonical, "verification");
 
+	c = (PaxosCommand){.kind = PAXOS_COMMAND_ANALYZE};
+	c.u.analyze = (PaxosAnalyzeOp){2, (char *[]){"public", "sale", "shop", "item"}};
+	bytes = paxos_command_encode(&c, &len);
+	ok(paxos_command_decode(bytes, len, &back) && back.kind == PAXOS_COMMAND_ANALYZE &&
+		   back.u.analyze.n_tables == 2 && same_text(back.u.analyze.names[3], "item"),
+	   "an ANALYZE is decoded to what it was");
+	torment(bytes, len, command_is_canonical, "ANALYZE");
+
 	c = set_command();
 	bytes = paxos_command_encode(&c, &len);
 	ok(paxos_command_decode(bytes, len, &back) && back.kind == PAXOS_COMMAND_SET &&
