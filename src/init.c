@@ -41,6 +41,7 @@
 #include "hooks/row_version.h"
 #include "indexes/entry.h"
 #include "keyed/plan.h"
+#include "large_objects/watch.h"
 #include "leases/advisory.h"
 #include "leases/connection_lock.h"
 #include "leases/fence.h"
@@ -537,6 +538,7 @@ _PG_init(void)
 
 	paxos_read_install();
 	paxos_guard_install();
+	paxos_large_object_install();
 	paxos_keyed_install();
 	paxos_replaced_install();
 	paxos_own_reads_install();

@@ -56,6 +56,8 @@
 #include "ddl/apply/temporary.h"
 #include "ddl/catalog/object.h"
 #include "ddl/deparse/query.h"
+#include "large_objects/apply.h"
+#include "large_objects/catalog.h"
 #include "net/connection.h"
 #include "privileges/acl.h"
 #include "replicated/database.h"
@@ -270,7 +272,11 @@ clear_tables(Purpose purpose)
 	if (purpose == DETACH)
 		make_replicated_local();
 	else
+	{
 		drop_replicated(purpose);
+		paxos_large_objects_drop();
+	}
+	paxos_own_table_clear(PAXOS_LARGE_OBJECT_TABLE);
 	run("UPDATE paxos.tables SET altered = 0", SPI_OK_UPDATE);
 	foreach (lc, paxos_ordered_relids())
 		paxos_ordered_end(lfirst_oid(lc));

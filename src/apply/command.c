@@ -36,6 +36,7 @@
 #include "utils/resowner.h"
 #include "utils/snapmgr.h"
 
+#include "analyze/queue.h"
 #include "apply/command.h"
 #include "apply/command_tables.h"
 #include "apply/digest.h"
@@ -223,6 +224,7 @@ execute(PaxosCommand *command, px_slot slot, uint32 index, px_node origin, px_by
 			paxos_verify_apply(&command->u.verify, slot, result);
 			break;
 		case PAXOS_COMMAND_ANALYZE:
+			paxos_analyze_enqueue(&command->u.analyze, origin);
 			*result = (PaxosCommandResult){.applied = true};
 			break;
 		case PAXOS_COMMAND_SET:

@@ -84,6 +84,8 @@
 #include "command/kept_value.h"
 #include "feed/record.h"
 #include "keyed/column.h"
+#include "large_objects/apply.h"
+#include "large_objects/rows.h"
 #include "replicated/parts.h"
 #include "replicated/watermark.h"
 #include "session/doomed.h"
@@ -194,7 +196,7 @@ says_of_rows(const PaxosWriteSet *body, int table)
 }
 
 /*
- * NULL for a table of whose rows nothing is said, and that has none, or has gone.  Parts name what their set
+ * NULL for large objects; and for a table of whose rows nothing is said, and that has none, or has gone.  Parts name what their set
  * has dropped; and version 1.0 names what a savepoint had changed or locked, and gave back.
  */
 static PaxosApplyTable **
@@ -211,6 +213,7 @@ open_tables(PaxosApply *apply, const PaxosWriteSet *body)
 		 * locked as a whole together with its partitions, has no rows; and the set's own
 		 * definitions may have dropped what it had locked */
 		if ((hold & ~PAXOS_TABLE_ONLY_READ) == 0 ||
+			body->tables[i].table_id == PAXOS_LARGE_OBJECT_TABLE_ID ||
 			get_rel_relkind(relid) == RELKIND_PARTITIONED_TABLE ||
 			(PaxosSetDefines(body) && !OidIsValid(relid)))
 			continue;
@@ -312,7 +315,7 @@ want_rows(Work *w, const PaxosWriteSet *body)
 	{
 		PaxosApplyTable *t = tables[body->rows[i].table];
 
-		if (t->pk != NULL || body->rows[i].n_key == 0)
+		if (t == NULL || t->pk != NULL || body->rows[i].n_key == 0)
 			continue;
 		begin_row(w, t);
 		paxos_find_want(w->apply, t, &body->rows[i]);
@@ -422,13 +425,14 @@ first_pass(Work *w, const PaxosWriteSet *body)
 {
 	PaxosApplyTable **tables = open_tables(w->apply, body);
 
+	paxos_large_objects_apply(body);
 	for (int i = 0; i < body->n_rows; i++)
 	{
 		const PaxosSetRow *row = &body->rows[i];
 		PaxosApplyTable *t = tables[row->table];
 		bool found;
 
-		if (row->what >= PAXOS_ROW_LOCKED)
+		if (t == NULL || row->what >= PAXOS_ROW_LOCKED)
 		{
 			note(w, NOTHING, NULL);
 			continue;

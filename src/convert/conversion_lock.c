@@ -29,6 +29,7 @@
 #include "catalog/dependency.h"
 #include "catalog/pg_attribute.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_largeobject.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "storage/proc.h"
@@ -46,6 +47,7 @@
 #include "convert/converted_code.h"
 #include "convert/inventory.h"
 #include "ddl/catalog/object.h"
+#include "large_objects/catalog.h"
 #include "replicated/database.h"
 #include "roles/catalog_read.h"
 #include "session/wait.h"
@@ -135,6 +137,8 @@ lock_all(Locking *locking)
 	}
 	foreach (lc, paxos_conversion_unlogged(objects))
 		acquire(locking, lfirst_oid(lc), AccessExclusiveLock);
+	if (!locking->dry_run && OidIsValid(paxos_large_object_next_local(InvalidOid)))
+		acquire(locking, LargeObjectRelationId, ShareLock);
 	AtEOXact_GUC(true, nest_level);
 	return objects;
 }

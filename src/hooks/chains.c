@@ -23,12 +23,14 @@
 #include "storage/ipc.h"
 
 #include "acceptor/journal_drop.h"
+#include "analyze/origin.h"
 #include "base/clusters.h"
 #include "base/compat.h"
 #include "base/hook_call.h"
 #include "ddl/apply/derived_key.h"
 #include "ddl/bindings/explicit_operators.h"
 #include "ddl/origin/check_connection.h"
+#include "ddl/origin/events.h"
 #include "ddl/trial/subject.h"
 #include "deadlocks/session.h"
 #include "drain/clients.h"
@@ -53,6 +55,8 @@
 #include "indexes/builder.h"
 #include "indexes/reindex.h"
 #include "keyed/plan.h"
+#include "large_objects/statement.h"
+#include "large_objects/watch.h"
 #include "leases/cascade.h"
 #include "reads/read_consistency.h"
 #include "reads/read_only_report.h"
@@ -66,7 +70,6 @@
 #include "writeset/on_commit.h"
 #include "writeset/repeat.h"
 #include "writeset/restart.h"
-#include "ddl/origin/events.h"
 
 static struct
 {
@@ -275,6 +278,8 @@ static PaxosUtilityHandler *const utility_chain[] = {
 	paxos_unplanned_calls_utility,
 	paxos_alone_utility,
 	paxos_index_function_utility,
+	paxos_large_object_utility, /* locks objects, and captures them after the rest has run */
+	paxos_analyze_utility,
 	paxos_guard_utility, /* the rest sees only what this node executes or tries */
 	paxos_read_utility,
 	paxos_idle_utility,
@@ -301,7 +306,7 @@ utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 /* These see every access, which includes each function that a query calls. */
 static PaxosAccessHandler *const access_chain[] = {
 	paxos_sequence_calls_access,  paxos_dependents_access,     paxos_own_tables_access,
-	paxos_unplanned_calls_access, paxos_logical_target_access,
+	paxos_unplanned_calls_access, paxos_logical_target_access, paxos_large_object_access,
 };
 
 /* Then these, if an object is created, altered or dropped. */

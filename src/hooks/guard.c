@@ -66,6 +66,7 @@
 #include "ddl/bindings/loadable.h"
 #include "ddl/catalog/object.h"
 #include "ddl/origin/alter.h"
+#include "ddl/origin/events.h"
 #include "ddl/origin/local_alter.h"
 #include "ddl/origin/object_split.h"
 #include "ddl/origin/object_statement.h"
@@ -83,6 +84,7 @@
 #include "hooks/statement.h"
 #include "hooks/unreplicated.h"
 #include "indexes/reindex.h"
+#include "large_objects/statement.h"
 #include "leases/advisory.h"
 #include "leases/session.h"
 #include "roles/origin.h"
@@ -94,7 +96,6 @@
 #include "tables/table.h"
 #include "writeset/beside.h"
 #include "writeset/capture.h"
-#include "ddl/origin/events.h"
 
 PG_FUNCTION_INFO_V1(paxos_backstop);
 PG_FUNCTION_INFO_V1(paxos_backstop_install);
@@ -446,6 +447,11 @@ route_statement(PaxosUtility *u)
 	List *parts;
 	bool warns;
 
+	if (paxos_alters_replicated_large_objects(parse))
+	{
+		paxos_utility_next(u);
+		return;
+	}
 	if (IsA(parse, TruncateStmt) || (IsA(parse, CopyStmt) && ((CopyStmt *) parse)->is_from))
 		paxos_conversion_await(false);
 	else if ((IsA(parse, ExplainStmt) || paxos_utility_is_ddl(parse)) &&

@@ -42,6 +42,7 @@
 #include "acceptor/memory.h"
 #include "acceptor/node.h"
 #include "acceptor/truncate.h"
+#include "analyze/queue.h"
 #include "apply/verify.h"
 #include "base/alarm.h"
 #include "base/clusters.h"
@@ -806,6 +807,7 @@ paxos_learner_main(Datum arg)
 		if (!paxos_takes_part(membership))
 			busy = take_leave();
 		workers = look_after_workers();
+		workers |= paxos_analyze_start_worker();
 		if (membership == PAXOS_MEMBER && !busy && gather == 0 && paxos_learner.loaded)
 		{
 			look_again = look_after_tables();

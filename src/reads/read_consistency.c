@@ -77,6 +77,7 @@
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_index.h"
+#include "catalog/pg_largeobject_metadata.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
@@ -379,7 +380,7 @@ must_wait(const PlannedStmt *stmt)
 	return paxos_calls_reader(stmt);
 }
 
-/* Does it ask which tables, columns, types or functions there are? */
+/* Does it ask which tables, columns, types, functions or large objects there are? */
 static bool
 reads_definitions(const PlannedStmt *stmt)
 {
@@ -397,6 +398,7 @@ reads_definitions(const PlannedStmt *stmt)
 			case AttributeRelationId:
 			case ConstraintRelationId:
 			case IndexRelationId:
+			case LargeObjectMetadataRelationId:
 			case NamespaceRelationId:
 			case ProcedureRelationId:
 			case TypeRelationId:
@@ -591,6 +593,23 @@ paxos_read_start(PaxosExecutorCall *e)
  * Statements that are no queries
  * ------------------------------------------------------------------
  */
+
+void
+paxos_read_before_function_call(void)
+{
+	PaxosWaited want = wanted();
+
+	if (stand_aside())
+		return;
+	if (IsolationUsesXactSnapshot())
+	{
+		check_block(GetActiveSnapshot(), &want);
+		return;
+	}
+	PopActiveSnapshot();
+	(void) wait_for(&want);
+	PushActiveSnapshot(GetTransactionSnapshot());
+}
 
 /*
  * A transaction that will have one snapshot has begun, or is told how: the last moment to

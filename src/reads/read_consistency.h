@@ -20,6 +20,9 @@ extern void paxos_assign_session_token(const char *newval, void *extra);
 /* Waits as a query of a consensus table would, before reading something that no snapshot governs. */
 extern void paxos_read_wait(void);
 
+/* The same before a call through the fast-path interface, whose snapshot is the only active one.  That is replaced. */
+extern void paxos_read_before_function_call(void);
+
 /* 55000 if this is a consensus table and the node a witness, which has no rows to show. */
 extern void paxos_refuse_on_witness(Oid table);
 

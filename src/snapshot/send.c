@@ -42,6 +42,7 @@
 #include "access/tableam.h"
 #include "access/xact.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_largeobject.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_type.h"
 #include "executor/spi.h"
@@ -74,6 +75,8 @@
 #include "ddl/deparse/object.h"
 #include "ddl/deparse/table.h"
 #include "extensions/snapshot.h"
+#include "large_objects/catalog.h"
+#include "large_objects/snapshot.h"
 #include "privileges/deparse.h"
 #include "replicated/database.h"
 #include "roles/deparse.h"
@@ -109,6 +112,7 @@ typedef struct Part
 	Oid relid;
 	int64 altered;
 	PaxosRows *rows;
+	PaxosLargeObjectCursor *large_objects; /* in place of 'rows' */
 } Part;
 
 /* Everything in TopTransactionContext; forgotten when the transaction ends. */
@@ -230,12 +234,15 @@ add_part(int64 table_id, Oid relid)
 
 	part->table_id = table_id;
 	part->relid = relid;
-	part->rows = paxos_rows_open((PaxosRowsSpec){
-		.relid = relid,
-		.snapshot = kept,
-		.may_use_text = table_id > PAXOS_LAST_OWN_TABLE_ID,
-		.has_limit = table_id == 0 && relid == paxos_internal_relid("configuration"),
-		.limit = kept_slot});
+	if (relid == paxos_internal_relid(PAXOS_LARGE_OBJECT_TABLE))
+		part->large_objects = palloc0(sizeof(PaxosLargeObjectCursor));
+	else
+		part->rows = paxos_rows_open((PaxosRowsSpec){
+			.relid = relid,
+			.snapshot = kept,
+			.may_use_text = table_id > PAXOS_LAST_OWN_TABLE_ID,
+			.has_limit = table_id == 0 && relid == paxos_internal_relid("configuration"),
+			.limit = kept_slot});
 	parts = lappend(parts, part);
 	MemoryContextSwitchTo(old);
 	return part;
@@ -274,8 +281,9 @@ lock_table(List *locked, Oid relid)
 static void
 keep_snapshot(void)
 {
-	static const char *const own[] = {"replicated", "tables", "request",  "configuration", "window",
-									  "set_part",   "object", "recorded", "change"};
+	static const char *const own[] = {
+		"replicated", "tables", "request",  "configuration", "window",
+		"set_part",   "object", "recorded", "change",        PAXOS_LARGE_OBJECT_TABLE};
 	List *locked = NIL;
 
 	paxos_read_as_it_is = true;
@@ -382,6 +390,8 @@ paxos_sql_snapshot_open(PG_FUNCTION_ARGS)
 		(void) add_part(0, database);
 	if (paxos_ordered_any())
 		(void) add_part(0, paxos_internal_relid("sequence_range"));
+	if (OidIsValid(paxos_large_object_next(InvalidOid, kept)))
+		(void) add_part(0, paxos_internal_relid(PAXOS_LARGE_OBJECT_TABLE));
 	(void) add_part(0, paxos_internal_relid("configuration"));
 	hold_log();
 
@@ -661,7 +671,9 @@ describe_part(ReturnSetInfo *rsinfo, int number, const Batch *batch)
 		CStringGetTextDatum(GetUserNameFromId(owner_of_schema(RelationGetNamespace(rel)), false));
 	values[4] = CStringGetTextDatum(RelationGetRelationName(rel));
 	values[5] = CStringGetTextDatum(GetUserNameFromId(rel->rd_rel->relowner, false));
-	values[6] = DirectFunctionCall1(pg_table_size, ObjectIdGetDatum(part->relid));
+	values[6] = DirectFunctionCall1(
+		pg_table_size,
+		ObjectIdGetDatum(part->large_objects != NULL ? LargeObjectRelationId : part->relid));
 	if (made)
 	{
 		List *rest = batch->rest[i];
@@ -842,6 +854,7 @@ paxos_sql_snapshot_read(PG_FUNCTION_ARGS)
 	TupleDesc result_desc;
 	Datum result[2];
 	bool result_nulls[2] = {false};
+	const Part *part;
 	int64 rows;
 	int n;
 
@@ -853,7 +866,10 @@ paxos_sql_snapshot_read(PG_FUNCTION_ARGS)
 	if (get_call_result_type(fcinfo, NULL, &result_desc) != TYPEFUNC_COMPOSITE)
 		elog(ERROR, "return type must be a row type");
 
-	result[1] = PointerGetDatum(paxos_rows_next(((Part *) list_nth(parts, n))->rows, &rows));
+	part = list_nth(parts, n);
+	result[1] = PointerGetDatum(part->large_objects != NULL
+									? paxos_large_objects_piece(part->large_objects, kept, &rows)
+									: paxos_rows_next(part->rows, &rows));
 	result[0] = Int64GetDatum(rows);
 	result_nulls[1] = rows == 0;
 	if (kept_slot != 0)

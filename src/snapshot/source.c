@@ -388,6 +388,21 @@ paxos_source_copy_rows(Oid relid, const PaxosSourcePart *part, bool frozen)
 	}
 }
 
+void
+paxos_source_read_pieces(const PaxosSourcePart *part, void (*load)(const char *bytes, int len))
+{
+	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(
+		CurrentMemoryContext, "paxos snapshot piece", ALLOCSET_DEFAULT_SIZES));
+
+	while (next_piece(part->number))
+	{
+		load(PQgetvalue(incoming.piece, 0, 1), PQgetlength(incoming.piece, 0, 1));
+		MemoryContextReset(CurrentMemoryContext);
+	}
+	paxos_source_drop_piece();
+	MemoryContextDelete(MemoryContextSwitchTo(caller));
+}
+
 /*
  * ---- whom to ask ----
  */

@@ -62,6 +62,10 @@ extern List *paxos_source_objects(void);
 /* Fill an empty relation with the rows of a part. */
 extern void paxos_source_copy_rows(Oid relid, const PaxosSourcePart *part, bool frozen);
 
+/* For a part whose pieces have a format of their own. */
+extern void paxos_source_read_pieces(const PaxosSourcePart *part,
+									 void (*load)(const char *bytes, int len));
+
 /* Whatever ended that, the last piece of them is in nobody's memory. */
 extern void paxos_source_drop_piece(void);
 

@@ -261,10 +261,14 @@ maintained_table(const RangeVar *name)
 		relid = IndexGetRelation(relid, true);
 	if (get_rel_relkind(relid) != RELKIND_RELATION && get_rel_relkind(relid) != RELKIND_MATVIEW)
 		return InvalidOid;
-	if (PaxosOwnsRelation(relid, GetUserId()) || PaxosOwnsDatabase(MyDatabaseId, GetUserId()) ||
-		pg_class_aclmask(relid, GetUserId(), MAINTAIN_PRIVILEGE, ACLMASK_ANY) != 0)
-		return relid;
-	return InvalidOid;
+	return paxos_may_maintain(relid) ? relid : InvalidOid;
+}
+
+bool
+paxos_may_maintain(Oid relid)
+{
+	return PaxosOwnsRelation(relid, GetUserId()) || PaxosOwnsDatabase(MyDatabaseId, GetUserId()) ||
+		   pg_class_aclmask(relid, GetUserId(), MAINTAIN_PRIVILEGE, ACLMASK_ANY) != 0;
 }
 
 /*

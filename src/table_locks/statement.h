@@ -14,4 +14,7 @@ extern void paxos_lock_for_truncate(const TruncateStmt *stmt);
 /* For VACUUM FULL, CLUSTER and REINDEX of one table or index.  Other statements are ignored. */
 extern void paxos_lock_for_maintenance(const Node *stmt, bool top_level);
 
+/* Has the current user the privilege for such commands on the relation, which must exist? */
+extern bool paxos_may_maintain(Oid relid);
+
 #endif /* PAXOS_TABLE_LOCKS_STATEMENT_H */

@@ -11,7 +11,8 @@
  *
  * A function reads with the snapshot of its caller if it is STABLE; a VOLATILE one has snapshots
  * of its own, unless it runs in a parallel worker.  One may write if it is VOLATILE and has a
- * body; those in C are taken for what PostgreSQL and extensions bring along.
+ * body; those in C are taken for what PostgreSQL and extensions bring along.  Of PostgreSQL's own,
+ * only those for large objects count.
  *
  * The node types of a plan have no place for remarks.  So a mark is written as one more function
  * that the plan depends on: by the hash of its id, which one in four thousand million has by
@@ -26,10 +27,13 @@
 #include "catalog/pg_language.h"
 #include "catalog/pg_proc.h"
 #include "nodes/nodeFuncs.h"
+#include "utils/fmgroids.h"
 #include "utils/syscache.h"
 
 #include "base/own_objects.h"
 #include "base/stand_aside.h"
+#include "large_objects/functions.h"
+#include "replicated/database.h"
 #include "writeset/calls.h"
 #include "writeset/function_reach.h"
 
@@ -53,6 +57,9 @@ look_at_function(Oid function, void *context)
 	Form_pg_proc form;
 	bool is_volatile;
 
+	called->reader |= (paxos_large_object_use(function) & PAXOS_LARGE_OBJECT_LOOKS_UP) != 0;
+	if (function == F_LO_PUT || function == F_LO_UNLINK)
+		called->writers = list_append_unique_oid(called->writers, function);
 	if (function < FirstNormalObjectId)
 		return false;
 	tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(function));
@@ -141,7 +148,10 @@ paxos_calls_writer(const PlannedStmt *stmt)
 	{
 		const PlanInvalItem *item = lfirst_node(PlanInvalItem, lc);
 
-		if (item->cacheId == WRITER_ITEM && paxos_function_reaches_consensus(item->hashValue))
+		if (item->cacheId == WRITER_ITEM &&
+			(item->hashValue < FirstNormalObjectId
+				 ? paxos_database_replicates_all_kinds()
+				 : paxos_function_reaches_consensus(item->hashValue)))
 			return true;
 	}
 	return false;

@@ -334,14 +334,10 @@ find_table(Oid relid)
 }
 
 static PaxosCaptureTable *
-add_table(Oid relid)
+append_table(Oid relid, int64 table_id)
 {
-	PaxosCaptureTable *t = find_table(relid);
-	int64 table_id;
+	PaxosCaptureTable *t;
 
-	if (t != NULL)
-		return t;
-	table_id = paxos_known_table_id(relid);
 	if (set->n_tables == PG_UINT16_MAX)
 		ereport(ERROR, (errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
 						errmsg("too many consensus tables in one transaction")));
@@ -351,6 +347,14 @@ add_table(Oid relid)
 	t->relid = relid;
 	t->table_id = table_id;
 	return t;
+}
+
+static PaxosCaptureTable *
+add_table(Oid relid)
+{
+	PaxosCaptureTable *t = find_table(relid);
+
+	return t != NULL ? t : append_table(relid, paxos_known_table_id(relid));
 }
 
 /*
@@ -1004,6 +1008,28 @@ paxos_writeset_inserted(Oid relid, TupleTableSlot *row)
 		elog(ERROR, "a change of table %u was not announced", relid);
 	mark();
 	capture_rows((int) (t - set->tables), row, NULL, true);
+}
+
+void
+paxos_capture_other(Oid catalog, int64 table_id, uint64 key, void *bytes, uint32 len)
+{
+	PaxosCaptureTable *t;
+
+	begin(true);
+	t = find_table(catalog);
+	if (t == NULL)
+		t = append_table(catalog, table_id);
+	t->more_than_new = true;
+	mark();
+	add_key(key, PAXOS_HOLD_NO_KEY_UPDATE);
+	add_entry((int) (t - set->tables), PAXOS_ROW_PRESENT, bytes, len);
+}
+
+void
+paxos_capture_depends_on(uint64 key)
+{
+	mark();
+	add_key(key, PAXOS_HOLD_SHARE);
 }
 
 static PaxosCaptureTruncation

@@ -88,6 +88,13 @@ extern void paxos_capture_row_change(Relation rel, ItemPointer before, TupleTabl
 /* A row has been stored by the heap directly, in a table that has been announced. */
 extern void paxos_writeset_inserted(Oid relid, TupleTableSlot *row);
 
+/*
+ * A change that is not one of a table's row (large_objects/capture.c): its key, and what it is described by later.  After
+ * that, the set can be made to lose if another key changes.
+ */
+extern void paxos_capture_other(Oid catalog, int64 table_id, uint64 key, void *bytes, uint32 len);
+extern void paxos_capture_depends_on(uint64 key);
+
 /* May the row change go on that the backstop has met? */
 extern bool paxos_writeset_captures(Oid relid);
 

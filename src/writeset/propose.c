@@ -80,6 +80,7 @@
 #include "feed/catalog.h"
 #include "feed/kv_version.h"
 #include "feed/record.h"
+#include "large_objects/capture.h"
 #include "leases/advisory_fence.h"
 #include "leases/fence.h"
 #include "leases/lease_keys.h"
@@ -466,6 +467,12 @@ record_row(Sending *s, OpenTable *o, const PaxosCaptureTable *t, const PaxosSetR
 }
 
 static void
+send_large_objects(void *s)
+{
+	send_rows(s);
+}
+
+static void
 add_row(Sending *s, const PaxosCaptureChange *c)
 {
 	PaxosCaptureTable *t = &s->set->tables[c->table];
@@ -475,6 +482,13 @@ add_row(Sending *s, const PaxosCaptureChange *c)
 	Size bytes;
 
 	CHECK_FOR_INTERRUPTS();
+	if (t->table_id == PAXOS_LARGE_OBJECT_TABLE_ID)
+	{
+		paxos_large_object_describe(c, &s->rows, (uint16) s->number[c->table], send_large_objects,
+									s);
+		return;
+	}
+
 	/* only those of which a row is left: of others the lock may have gone with a savepoint */
 	if (o->rel == NULL)
 	{

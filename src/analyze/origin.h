@@ -1,0 +1,12 @@
+/*
+ * origin.h
+ *	  Tells the other nodes which tables have been analyzed (analyze/origin.c).
+ */
+#ifndef PAXOS_ANALYZE_ORIGIN_H
+#define PAXOS_ANALYZE_ORIGIN_H
+
+#include "base/hook_call.h"
+
+extern PaxosUtilityHandler paxos_analyze_utility;
+
+#endif /* PAXOS_ANALYZE_ORIGIN_H */
