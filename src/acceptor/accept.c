@@ -31,13 +31,12 @@
 #include "base/alarm.h"
 #include "base/idle_node.h"
 #include "base/shmem.h"
+#include "base/version.h"
+#include "reads/read_lease.h"
 #include "reads/staleness.h"
 #include "session/wait_state.h"
 
 PG_FUNCTION_INFO_V1(paxos_sql_accept_slots);
-
-/* No leader of ours grants more; keeps now + lease_us far from overflow. */
-#define MAX_LEASE_US (UINT64CONST(24) * 60 * 60 * 1000 * 1000)
 
 /* A log that has been written for so long without an error is in order again. */
 #define LOG_MENDED_US UINT64CONST(10000000)
@@ -184,7 +183,7 @@ paxos_accept(px_accept *m, bool may_vote, bool may_journal, px_accepted *reply)
 	px_usec now = paxos_now_us();
 
 	m->ballot = paxos_check_own_ballot(m->ballot, m->from);
-	if (m->lease_us > MAX_LEASE_US)
+	if (Max(m->lease_us, Max(m->leases.us, m->grant.us)) > PAXOS_MAX_LEASE_US)
 		ereport(ERROR,
 				(errcode(ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE), errmsg("lease_us is out of range")));
 	if (m->first == 0)
@@ -234,6 +233,8 @@ answer_message(const char *message, int len, StringInfo answer)
 
 	paxos_accept_read(message, len, &sender, &m, values);
 	(void) paxos_check_sender(&sender.cluster, sender.version, sender.node, &may_vote);
+	if (sender.version >= PAXOS_VERSION_1_3)
+		m.wish = paxos_read_lease_wish(m.chosen, paxos_now_us());
 	paxos_accept(&m, may_vote, true, &reply);
 	paxos_accepted_write(answer, &reply);
 }

@@ -10,6 +10,9 @@
 #include "acceptor/wire.h"
 #include "core/px_message.h"
 
+/* No leader of ours grants more; keeps the end of a lease far from overflow. */
+#define PAXOS_MAX_LEASE_US (UINT64CONST(24) * 60 * 60 * 1000 * 1000)
+
 extern void paxos_accept_write(StringInfo buf, const PaxosSender *sender, const px_accept *m);
 
 /*
@@ -19,12 +22,19 @@ extern void paxos_accept_write(StringInfo buf, const PaxosSender *sender, const 
 extern void paxos_accept_read(const char *data, int len, PaxosSender *sender, px_accept *m,
 							  px_bytes *values);
 
-/* The answer has always this length. */
+/* The length of an answer that asks for no read lease. */
 #define PAXOS_ACCEPTED_BYTES (4 + 7 * 8)
 
 extern void paxos_accepted_write(StringInfo buf, const px_accepted *reply);
 
 /* False: it is none.  Raises no error, and leaves what is echoed alone (px_message.h). */
 extern bool paxos_accepted_read(const char *data, int len, px_accepted *reply);
+
+/*
+ * The read leases that a promise lists.  They follow its values as one more element of "vals", because the script
+ * of release 1.2 has no column for them.  False: they are malformed.
+ */
+extern bytea *paxos_leases_write(px_leases leases);
+extern bool paxos_leases_read(const char *data, uint32 len, px_leases *leases);
 
 #endif /* PAXOS_ACCEPTOR_ACCEPT_MESSAGE_H */

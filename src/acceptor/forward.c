@@ -70,7 +70,7 @@ read_at_once(const px_forward *m, bool may_vote, px_forward_reply *reply)
 	offer = paxos_shared->read_offer;
 	LWLockRelease(paxos_proposer_lock);
 	promised = may_vote ? paxos_acceptor_look().promised : 0;
-	return px_read_at_once(&offer, promised, paxos_now_us(), m, reply);
+	return px_read_at_once(&offer, promised, m, reply);
 }
 
 static void

@@ -19,6 +19,7 @@
 #include "utils/snapmgr.h"
 
 #include "acceptor/accept.h"
+#include "acceptor/accept_message.h"
 #include "acceptor/caller.h"
 #include "acceptor/forward.h"
 #include "acceptor/lock.h"
@@ -28,6 +29,7 @@
 #include "base/alarm.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/version.h"
 #include "reads/staleness.h"
 #include "session/wait_state.h"
 
@@ -126,7 +128,8 @@ promise_row(const px_promise *reply, const px_entry *entries, int n, px_slot las
 	Datum slots[PX_MAX_WINDOW];
 	Datum ballots[PX_MAX_WINDOW];
 	Datum chosens[PX_MAX_WINDOW];
-	Datum vals[PX_MAX_WINDOW];
+	Datum vals[PX_MAX_WINDOW + 1];
+	int n_vals = n;
 
 	for (int i = 0; i < n; i++)
 	{
@@ -139,6 +142,8 @@ promise_row(const px_promise *reply, const px_entry *entries, int n, px_slot las
 		chosens[i] = BoolGetDatum(entries[i].chosen);
 		vals[i] = PointerGetDatum(v);
 	}
+	if (reply->leases.us != 0)
+		vals[n_vals++] = PointerGetDatum(paxos_leases_write(reply->leases));
 	values[0] = Int32GetDatum(reply->refusal);
 	values[1] = Int64GetDatum((int64) reply->promised);
 	values[2] = Int64GetDatum((int64) reply->chosen);
@@ -149,7 +154,7 @@ promise_row(const px_promise *reply, const px_entry *entries, int n, px_slot las
 	values[6] =
 		PointerGetDatum(construct_array(ballots, n, INT8OID, 8, FLOAT8PASSBYVAL, TYPALIGN_DOUBLE));
 	values[7] = PointerGetDatum(construct_array(chosens, n, BOOLOID, 1, true, TYPALIGN_CHAR));
-	values[8] = PointerGetDatum(construct_array(vals, n, BYTEAOID, -1, false, TYPALIGN_INT));
+	values[8] = PointerGetDatum(construct_array(vals, n_vals, BYTEAOID, -1, false, TYPALIGN_INT));
 	values[9] = Int64GetDatum((int64) reply->config);
 	return HeapTupleGetDatum(heap_form_tuple(
 		result_descriptor(&desc, promise_columns, lengthof(promise_columns)), values, nulls));
@@ -284,6 +289,9 @@ paxos_sql_prepare(PG_FUNCTION_ARGS)
 	paxos_trace_message("prepare", from, m.ballot, m.stream, m.w,
 						paxos_staged.reply.promise.refusal);
 
+	/* No read lease is granted beside a member of release 1.2. */
+	if (PG_GETARG_INT32(1) < PAXOS_VERSION_1_3)
+		paxos_staged.reply.promise.leases = (px_leases){0};
 	old = MemoryContextSwitchTo(caller);
 	row = promise_row(&paxos_staged.reply.promise, entries, n, last);
 	MemoryContextSwitchTo(old);

@@ -10,7 +10,7 @@
  * Transitions are of two kinds.
  *
  * Durable ones - a Prepare that is granted, an Accept with values or with a
- * longer readable lease, entries fetched, the log cut - run so:
+ * longer lease for reads, entries fetched, the log cut - run so:
  *
  *		take the acceptor lock (transaction-long)
  *		run the transition on a copy; write what it says must be durable

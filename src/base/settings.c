@@ -37,7 +37,6 @@ bool paxos_direct_calls = true;
 bool paxos_apply_ahead = true;
 bool paxos_early_learning = true;
 bool paxos_journal_on = true;
-bool paxos_lease_reads = false;
 bool paxos_allow_unsafe_fsync = false;
 int paxos_statement_timeout_ms = 5000;
 int paxos_yield_timeout_ms = 200;
@@ -52,6 +51,7 @@ int paxos_local_writes = PAXOS_LOCAL_REFUSE;
 int paxos_compression = PAXOS_COMPRESSION_LZ4;
 bool paxos_notify = true;
 bool paxos_notify_always = false;
+bool paxos_lease_reads = false;
 bool paxos_transparent_reads = false;
 bool paxos_report_read_only = false;
 

@@ -42,7 +42,6 @@ extern int paxos_trace_level;           /* enum off, roles, messages */
 extern int paxos_yield_timeout_ms;      /* who is in the learner's way hears a cancel for so
 
 										 * long, then is terminated; 200 */
-extern bool paxos_lease_reads;          /* off: leaders ask for leases to read under */
 extern bool paxos_allow_unsafe_fsync;   /* paxos.allow_fsync_off, tests only */
 
 extern int paxos_max_sessions;          /* postmaster level: kept by this node at once */
@@ -57,6 +56,7 @@ extern int paxos_session_loss;         /* PaxosSessionLoss */
 extern int paxos_statement_timeout_ms; /* 5000; 0: wait for ever */
 extern bool paxos_notify;              /* on: NOTIFY is heard on all nodes */
 extern bool paxos_notify_always;       /* off; even if no consensus table is changed */
+extern bool paxos_lease_reads;         /* off; reads/read_lease.c */
 extern bool paxos_transparent_reads;   /* off; reads/transparent_read.c */
 extern bool paxos_report_read_only;    /* off; reads/read_only_report.c */
 extern int paxos_local_writes;         /* PaxosLocalWrites, writeset/capture.h */

@@ -139,6 +139,8 @@ paxos_shmem_startup(void)
 		pg_atomic_init_u64(&s->n_unknown_outcomes, 0);
 		pg_atomic_init_u64(&s->n_read_indexes, 0);
 		pg_atomic_init_u64(&s->n_lease_reads, 0);
+		pg_atomic_init_u64(&s->n_lease_misses, 0);
+		pg_atomic_init_u32(&s->lease_wish, PX_LEASE_NONE);
 		pg_atomic_init_u64(&s->n_apply_retries, 0);
 		pg_atomic_init_u64(&s->n_fetched_entries, 0);
 		pg_atomic_init_u64(&s->n_not_sent, 0);

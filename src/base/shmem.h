@@ -310,8 +310,6 @@ typedef struct PaxosShared
 	px_node leader;
 	px_slot leader_chosen;
 	px_read_offer read_offer; /* for requests of other nodes (acceptor/forward.c) */
-	px_usec lease_until;      /* before that this node's leader_chosen is a read index, with
-								 * no round (CLOCK_BOOTTIME); 0: it is not */
 	bool ready;
 	bool reaches_leader; /* a command would be taken to a leader now, or taken by this one */
 	uint64 incarnation;
@@ -437,6 +435,8 @@ typedef struct PaxosShared
 	pg_atomic_uint32 retrying_pid;
 	pg_atomic_uint32 loading_pid; /* the same while it loads a snapshot */
 
+	pg_atomic_uint32 lease_wish; /* paxos.lease_reads of the last reader (reads/read_lease.c) */
+
 	pg_atomic_uint32 priority_table; /* session/row_priority.c */
 
 	/* The last transaction that has renamed a schema or changed its owner (snapshot/schemas.c). */
@@ -467,6 +467,7 @@ typedef struct PaxosShared
 	pg_atomic_uint64 n_unknown_outcomes;
 	pg_atomic_uint64 n_read_indexes;
 	pg_atomic_uint64 n_lease_reads;
+	pg_atomic_uint64 n_lease_misses; /* reads that a lease did not cover */
 	pg_atomic_uint64 n_apply_retries;
 	pg_atomic_uint64 n_fetched_entries;
 	pg_atomic_uint64 n_not_sent;     /* calls that gave up before their command was sent */

@@ -29,7 +29,9 @@
  *
  * A crash loses everything but promised, truncated, longest_lease_us, config,
  * the log and the tables.  Losing the stream is safe: the leader opens a new one.
- * Losing a readable lease would not be: hence PX_REFUSED_RESTART.
+ * Read leases that it has remembered are taken to be everybody's for the longest time
+ * that it has ever been told.  A leader of release 1.2 serves reads under the lease that
+ * keeps others from being elected (a *readable* one): hence PX_REFUSED_RESTART.
  */
 #include <string.h>
 
@@ -47,6 +49,8 @@ px_acceptor_init(px_acceptor *a, px_ballot promised, px_slot truncated, px_usec 
 	a->longest_lease_us = longest_lease_us;
 	a->chosen = applied;
 	a->started_at = now;
+	a->holders = PX_ALL_HOLDERS;
+	a->holders_until = now + longest_lease_us;
 }
 
 /*
@@ -92,12 +96,18 @@ static void
 count_vote(px_acceptor *a, px_node from, px_slot accepted)
 {
 	int i = px_config_find(&a->config, from);
+	px_slot chosen;
 
 	if (i < 0)
 		return;
 	a->votes[i] = px_max64(a->votes[i], accepted);
-	a->told_chosen =
-		px_max64(a->told_chosen, px_min64(a->early, px_quorum_watermark(&a->config, a->votes)));
+	chosen = px_min64(a->early, px_quorum_watermark(&a->config, a->votes));
+	for (i = 0; i < a->config.n_members; i++)
+	{
+		if (px_is_listed(a->early_holders, a->config.members[i].node))
+			chosen = px_min64(chosen, a->votes[i]);
+	}
+	a->told_chosen = px_max64(a->told_chosen, chosen);
 }
 
 static void
@@ -123,6 +133,7 @@ hear_leaders_vote(px_acceptor *a, const px_accept *m)
 	if (!learns_early(a, m))
 		return;
 	a->early = px_max64(a->early, m->early.upto);
+	a->early_holders = m->leases.holders;
 	count_vote(a, m->from, m->early.leader_vote);
 }
 
@@ -226,6 +237,10 @@ px_acceptor_prepare(px_acceptor *a, const px_prepare *m, uint64_t owner, px_usec
 			a->kept_next = 0;
 			forget_votes(a);
 
+			/* The new leader takes this promise for the end of the read lease. */
+			a->reads_until = 0;
+			a->mark = 0;
+
 			/*
 			 * Durable before the answer: else this acceptor, restarted, could
 			 * promise a lower ballot and accept what the new leader never saw.
@@ -250,6 +265,8 @@ px_acceptor_prepare(px_acceptor *a, const px_prepare *m, uint64_t owner, px_usec
 		a->next = 0;
 		a->told_chosen = 0;
 		a->lost_at = 0;
+		if (now < a->holders_until)
+			reply->leases = (px_leases){a->holders, a->holders_until - now};
 	}
 	reply->promised = a->promised;
 	reply->chosen = a->chosen;
@@ -312,6 +329,40 @@ grant_lease(px_acceptor *a, const px_accept *m, px_usec now, px_acceptor_todo *t
 	a->lease_ballot = m->ballot;
 	a->lease_until = until;
 	a->lease_readable = readable;
+}
+
+/*
+ * A leader names all who may hold a read lease, and only when those of former ballots have ended.  So its
+ * names replace the earlier ones.
+ */
+static void
+remember_holders(px_acceptor *a, const px_accept *m, px_usec now, px_acceptor_todo *todo)
+{
+	if (m->leases.us == 0)
+		return;
+	a->holders = m->leases.holders;
+	a->holders_until = px_max64(a->holders_until, now + m->leases.us);
+	if (m->leases.us > a->longest_lease_us)
+	{
+		a->longest_lease_us = m->leases.us;
+		todo->persist_state = true;
+	}
+}
+
+/* This node's own read lease.  The answer tells the leader that the mark has been raised. */
+static void
+hold_read_lease(px_acceptor *a, const px_accept *m, px_usec now, px_accepted *reply)
+{
+	a->mark = px_max64(a->mark, a->next - 1);
+	if (m->wish == PX_LEASE_NONE || m->grant.recall)
+	{
+		a->reads_until = 0;
+		return;
+	}
+	if (m->grant.us != 0 && m->grant.asked_at <= now)
+		a->reads_until = px_max64(a->reads_until, m->grant.asked_at + m->grant.us);
+	reply->wish = m->wish;
+	reply->asked_at = now;
 }
 
 /*
@@ -382,8 +433,7 @@ px_acceptor_accept(px_acceptor *a, const px_accept *m, uint64_t owner, px_usec n
 	reply->ballot = m->ballot;
 	reply->stream = m->stream;
 	reply->sent_at = m->sent_at;
-	reply->lease_us = m->lease_us;
-	reply->lease_readable = m->lease_readable;
+	reply->leases_us = m->leases.us;
 
 	reply->refusal = judge_accept(a, m, owner);
 	if (reply->refusal == PX_REFUSED_NOT)
@@ -417,6 +467,8 @@ px_acceptor_accept(px_acceptor *a, const px_accept *m, uint64_t owner, px_usec n
 		advance_chosen(a);
 
 		grant_lease(a, m, now, todo);
+		remember_holders(a, m, now, todo);
+		hold_read_lease(a, m, now, reply);
 		a->heard_at = now;
 		a->truncatable = m->truncatable;
 		take_read_answer(a, m);

@@ -39,7 +39,7 @@ typedef struct px_acceptor
 	/* durable: loaded at start, written before an answer that depends on it */
 	px_ballot promised;
 	px_slot truncated;        /* every slot up to it is not in the log */
-	px_usec longest_lease_us; /* longest readable lease ever granted */
+	px_usec longest_lease_us; /* longest lease for reads ever granted or remembered */
 	px_config config;         /* newest one recorded as chosen; n_members == 0:
 								 * none yet (a node that joins and has nothing) */
 
@@ -60,8 +60,17 @@ typedef struct px_acceptor
 	/* volatile: early learning, in the promised ballot and the recorded configuration */
 	px_slot early;                 /* the leader lets votes be counted up to here */
 	px_slot votes[PX_MAX_MEMBERS]; /* px_vote.accepted, as config.members */
+	px_holders early_holders;      /* whose votes are needed besides a majority's */
 
-	/* volatile: the lease */
+	/* volatile: read leases that this acceptor remembers, of any ballot */
+	px_holders holders;
+	px_usec holders_until;
+
+	/* volatile: this node's read lease, in the promised ballot */
+	px_usec reads_until; /* 0: none */
+	px_slot mark;        /* the last slot acknowledged in the ballot */
+
+	/* volatile: the lease that keeps other nodes from being elected */
 	px_ballot lease_ballot; /* 0: none granted */
 	px_usec lease_until;
 	bool lease_readable;

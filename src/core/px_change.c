@@ -8,9 +8,9 @@
  * does the same for a configuration that it recovers), and how the SQL function
  * found the leader.
  *
- *	NONE -> DRAINING		asked for; nothing new is proposed
- *	DRAINING -> PROPOSED	nothing is in flight: it goes to slot s, and nothing
- *							above
+ *	NONE -> DRAINING		asked for; nothing new is proposed, and read leases are recalled
+ *	DRAINING -> PROPOSED	nothing is in flight and no lease is left: it goes to slot s,
+ *							and nothing above
  *	PROPOSED -> BARRIER		the old configuration has chosen s, the new one
  *							governs; promises are asked of all its members
  *	BARRIER -> RECORDING	a majority of it has promised: commands go on
@@ -257,7 +257,7 @@ px_change_chosen(px_proposer *p, const px_config *config)
 void
 px_change_progress(px_proposer *p)
 {
-	if (p->change == PX_CHANGE_DRAINING && p->chosen == p->proposed)
+	if (p->change == PX_CHANGE_DRAINING && p->chosen == p->proposed && p->named.holders == 0)
 	{
 		px_bytes wanted = {p->change_bytes, p->change_len};
 

@@ -6,6 +6,7 @@
  * A follower's write travels to the leader, to the acceptors, back to the leader, and back to the origin.
  * The last two steps are one if the votes go to the origin.  The vote of the leader's acceptor travels in
  * the stream.  If that and the origin's own are no majority, the other voters send theirs directly.
+ * So do the holders of read leases, whose votes the origin needs like the leader.
  *
  * Owns: which slots may be learned early, and who is sent which vote.  Not its business: counting them
  * (px_acceptor.c), which is the same count that the leader makes later.
@@ -96,6 +97,7 @@ px_early_proposed(px_proposer *p, px_window_entry *w)
 			continue;
 		p->early = w->slot;
 		peer->early = w->slot;
+		w->early |= UINT32_C(1) << i;
 		if (!peer->voter || px_quorum_size(&p->config) > 2)
 			w->vote_to |= UINT32_C(1) << i;
 	}
@@ -107,10 +109,17 @@ px_early_vote_to(const px_proposer *p, const px_peer *peer, px_slot from, px_slo
 {
 	uint32_t members = 0;
 
-	if (p->early <= p->chosen || !peer->voter || peer->node == p->params.self)
+	if (p->early <= p->chosen || peer->node == p->params.self)
 		return 0;
 	for (px_slot slot = px_max64(from, p->chosen + 1); slot <= to; slot++)
-		members |= p->window[slot % PX_MAX_WINDOW].vote_to;
+	{
+		const px_window_entry *w = &p->window[slot % PX_MAX_WINDOW];
+
+		if (peer->lease.named)
+			members |= w->early;
+		else if (peer->voter)
+			members |= w->vote_to;
+	}
 	return members & ~(UINT32_C(1) << (peer - p->peers));
 }
 

@@ -480,9 +480,8 @@ px_elect_leave(px_proposer *p)
 /*
  * The target has every value and knows that all are chosen (its last Accept
  * said so, and that Accept withdrew the lease, as did everybody's): tell it to
- * stand.  The withdrawal comes first on every connection: an acceptor that
- * promises the target at once must not have a lease running by which this
- * node might still read.
+ * stand.  The withdrawal comes first on every connection, so that every
+ * acceptor can promise the target at once.
  */
 void
 px_elect_finish_handover(px_proposer *p)

@@ -30,6 +30,8 @@ px_check_acceptor(const px_acceptor *a)
 	CHECK(a->positioned || (a->first == 0 && a->next == 0),
 		  "acceptor: a stream without position has one");
 	CHECK(a->lease_ballot <= a->promised, "acceptor: a lease is of a ballot not promised");
+	CHECK(!a->positioned || a->mark >= a->next - 1,
+		  "acceptor: the mark is below what it acknowledges");
 	CHECK(a->config.slot <= a->chosen,
 		  "acceptor: a configuration is recorded that is not known chosen");
 	CHECK(a->config_at == 0 || a->config_at > a->config.slot,
@@ -151,8 +153,8 @@ check_accept(const px_proposer *p, const px_accept *m, bool handed_over)
 	CHECK(m->first <= m->chosen + 1 + PX_MAX_WINDOW, "update: an Accept is beyond the window");
 	CHECK(p->role != PX_HANDING_OVER || m->lease_us == 0,
 		  "update: a lease is asked for after it was withdrawn");
-	CHECK(p->role != PX_HANDING_OVER || p->published_lease == 0,
-		  "update: a lease is withdrawn under which sessions still read");
+	CHECK(m->grant.us == 0 || (px_is_listed(m->leases.holders, m->to) && !m->grant.recall),
+		  "update: a read lease is granted to a node that is not named, or is recalled");
 	if (p->ballot == m->ballot)
 	{
 		CHECK(m->first + m->n_values <= p->proposed + 1,

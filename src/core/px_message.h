@@ -52,6 +52,50 @@ typedef enum px_refusal
 
 extern const char *px_refusal_name(px_refusal r);
 
+/*
+ * ---- read leases (§ 9.3) ----
+ *
+ * A set of nodes that needs no configuration.  Nodes that share a bit are listed together, which can only
+ * lengthen a wait.
+ */
+typedef uint64_t px_holders;
+
+#define PX_ALL_HOLDERS UINT64_MAX
+
+static inline px_holders
+px_holder_bit(px_node node)
+{
+	return UINT64_C(1) << node % 64;
+}
+
+static inline bool
+px_is_listed(px_holders holders, px_node node)
+{
+	return (holders & px_holder_bit(node)) != 0;
+}
+
+/* These nodes may hold a lease for so long after the message is received.  All zero: nobody. */
+typedef struct px_leases
+{
+	px_holders holders;
+	px_usec us;
+} px_leases;
+
+/* These numbers are part of the protocol. */
+typedef enum px_lease_wish
+{
+	PX_LEASE_NONE,
+	PX_LEASE_IF_NEAR,
+	PX_LEASE_ALWAYS
+} px_lease_wish;
+
+typedef struct px_grant
+{
+	px_usec asked_at; /* px_accepted.asked_at, from this stream */
+	px_usec us;       /* the lease lasts so long from then; 0: none is granted */
+	bool recall;      /* the receiver is to return its lease */
+} px_grant;
+
 typedef struct px_prevote
 {
 	px_node from;
@@ -93,8 +137,9 @@ typedef struct px_promise
 	px_slot w;          /* echoed */
 	px_slot chosen;
 	px_slot truncated;
-	px_slot last;   /* highest slot in the log; 0: empty */
-	px_slot config; /* newest configuration recorded, as in px_prevote_reply */
+	px_slot last;     /* highest slot in the log; 0: empty */
+	px_slot config;   /* newest configuration recorded, as in px_prevote_reply */
+	px_leases leases; /* that this acceptor remembers */
 	uint16_t n_entries;
 	const px_entry *entries;
 } px_promise;
@@ -138,15 +183,18 @@ typedef struct px_accept
 								 * comes next in this stream */
 	uint16_t n_values;
 	const px_bytes *values;
-	px_slot config_at; /* the receiver sets it, with px_accept_config_at():
+	px_slot config_at;   /* the receiver sets it, with px_accept_config_at():
 								 * first slot of these that holds a configuration, or 0 */
-	px_slot chosen;    /* the leader's chosen watermark */
-	px_usec sent_at;   /* leader's clock, strictly growing; echoed */
-	px_usec lease_us;  /* what the acceptor shall grant; 0: nothing */
-	bool lease_readable;
+	px_slot chosen;      /* the leader's chosen watermark */
+	px_usec sent_at;     /* leader's clock, strictly growing; echoed */
+	px_usec lease_us;    /* what the acceptor shall grant; 0: nothing */
+	bool lease_readable; /* only from a leader of release 1.2, which serves reads under it */
 	px_slot truncatable; /* durably applied on every live member */
 	px_read_answer read;
 	px_early early;
+	px_leases leases;
+	px_grant grant;
+	px_lease_wish wish; /* does not travel: the receiver sets it */
 } px_accept;
 
 extern px_slot px_accept_config_at(const px_accept *m);
@@ -162,14 +210,14 @@ typedef struct px_accepted
 	px_slot applied; /* applied here */
 	px_slot durable; /* durably applied here (for truncation) */
 	px_slot truncated;
-	px_slot config;   /* newest configuration recorded, durably: the leader
+	px_slot config;     /* newest configuration recorded, durably: the leader
 								 * counts these (§ 7) */
-	px_usec sent_at;  /* echoed */
-	px_usec lease_us; /* echoed: the leader counts what its own message
-								 * carried */
-	bool lease_readable;
-	bool watched; /* sessions there wait for what others change: the receiver sets it */
-	bool unused;  /* nobody reads or writes there: the same */
+	px_usec sent_at;    /* echoed */
+	px_usec leases_us;  /* px_accept.leases.us, echoed */
+	px_lease_wish wish; /* PX_LEASE_NONE: it holds no read lease */
+	px_usec asked_at;   /* with a wish: the receiver's clock */
+	bool watched;       /* sessions there wait for what others change: the receiver sets it */
+	bool unused;        /* nobody reads or writes there: the same */
 } px_accepted;
 
 typedef struct px_handover

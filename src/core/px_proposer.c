@@ -177,25 +177,19 @@ removed_by(const px_proposer *p)
 /*
  * Tell the own node what changed.  Called before any action that tells it to
  * others: a leader that crashed in between would otherwise have told a
- * follower of a chosen slot that its own sessions still call undecided.  And
- * sessions read under the lease by what is published here: they must hear of
- * its end before an Accept withdraws it (another leads at once), of a chosen
- * slot before anybody can be told that it is in force, and of a lease not
- * without the watermark that goes with it.  While other nodes may know more than
- * the watermark, sessions are given no lease, and ask the proposer.
+ * follower of a chosen slot that its own sessions still call undecided.
  */
 static void
 publish(px_proposer *p)
 {
 	bool ready = p->role == PX_LEADER && !p->leaving;
 	bool removed = removed_by(p) != 0;
-	px_usec lease = px_read_lease_until(p);
 	px_action *a;
 
 	if (p->published && p->published_role == p->role && p->published_ballot == p->ballot &&
 		p->published_leader == p->leader && p->published_chosen == known_chosen(p) &&
-		p->published_lease == lease && p->published_ready == ready &&
-		p->published_removed == removed && p->published_early == p->early)
+		p->published_ready == ready && p->published_removed == removed &&
+		p->published_early == p->early)
 		return;
 
 	p->published = true;
@@ -204,7 +198,6 @@ publish(px_proposer *p)
 	p->published_leader = p->leader;
 	p->published_chosen = known_chosen(p);
 	p->published_early = p->early;
-	p->published_lease = lease;
 	p->published_ready = ready;
 	p->published_removed = removed;
 
@@ -213,9 +206,8 @@ publish(px_proposer *p)
 	a->u.publish.ballot = p->ballot;
 	a->u.publish.leader = p->leader;
 	a->u.publish.chosen = known_chosen(p);
-	a->u.publish.lease_until = px_read_index(p) == p->chosen ? lease : 0;
 	if (ready)
-		a->u.publish.offer = px_read_offer_of(p, lease);
+		a->u.publish.offer = px_read_offer_of(p);
 	a->u.publish.ready = ready;
 	a->u.publish.removed = removed;
 }
@@ -292,7 +284,8 @@ params_valid(const px_proposer_params *q)
 		   q->outbox_depth <= PX_MAX_OUTBOX && q->max_batch_bytes >= PX_BATCH_HEADER_BYTES &&
 		   q->max_batch_bytes <= PX_MAX_BATCH_BYTES &&
 		   q->max_value_bytes >= q->max_batch_bytes + PX_VALUE_HEADER_BYTES &&
-		   q->max_value_bytes <= PX_MAX_VALUE_BYTES && q->intake_bytes >= q->max_batch_bytes;
+		   q->max_value_bytes <= PX_MAX_VALUE_BYTES && q->intake_bytes >= q->max_batch_bytes &&
+		   q->drift_ppm < 1000000 && (!q->read_leases || q->read_lease_us >= 1000);
 }
 
 size_t
@@ -336,12 +329,11 @@ px_proposer_init(void *memory, size_t bytes, const px_proposer_params *params,
 
 void
 px_proposer_retime(px_proposer *p, px_usec heartbeat_us, px_usec election_timeout_us,
-				   px_usec lease_us, bool lease_readable, uint16_t pipeline_depth)
+				   px_usec lease_us, uint16_t pipeline_depth)
 {
 	p->params.heartbeat_us = heartbeat_us;
 	p->params.election_timeout_us = election_timeout_us;
 	p->params.lease_us = lease_us;
-	p->params.lease_readable = lease_readable;
 	p->params.pipeline_depth = pipeline_depth;
 	PX_ASSERT(params_valid(&p->params));
 }
@@ -584,6 +576,7 @@ next_wake(const px_proposer *p)
 	at = px_earlier(at, px_stream_wake(p));
 	at = px_earlier(at, px_outbox_wake(p));
 	at = px_earlier(at, px_read_wake(p));
+	at = px_earlier(at, px_lease_wake(p));
 	return at;
 }
 
@@ -594,7 +587,6 @@ px_proposer_step(px_proposer *p, const px_event *ev, px_update *up)
 	p->up = up;
 	p->reason = "";
 	p->again = false;
-	p->read_new = false;
 	p->now = px_max64(p->now, ev->now);
 	p->wall_us = px_max64(p->wall_us, ev->wall_us);
 
@@ -649,7 +641,6 @@ px_proposer_look(const px_proposer *p, px_proposer_view *view)
 	view->config = p->config.slot;
 	view->change = p->change;
 	view->change_slot = p->change_slot;
-	view->lease_until = px_read_lease_until(p);
 	view->leaving = p->leaving;
 	view->removed = removed_by(p);
 	view->n_peers = p->config.n_members;

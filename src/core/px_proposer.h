@@ -88,12 +88,10 @@ typedef struct px_proposer_params
 	uint32_t intake_bytes;       /* origin batches waiting at a leader, in all */
 	px_usec lease_us;            /* stickiness granted with each Accept, normally the
 								 * election timeout */
-	bool lease_readable;         /* serve reads under it? (opt-in; the same on every
-								 * node is not needed: acceptors grant what the
-								 * leader's message says) */
-	uint32_t drift_ppm;          /* with it: by how much one node's clock may run faster
-								 * than another's, parts per million; taken off every
-								 * lease counted */
+	bool read_leases;            /* grant them?  Only if every member knows of them */
+	px_usec read_lease_us;       /* how long one lasts where round trips are short */
+	uint32_t drift_ppm;          /* taken off every read lease, for a holder's clock that runs
+								 * slower than another; parts per million */
 } px_proposer_params;
 
 typedef struct px_proposer px_proposer;
@@ -113,14 +111,16 @@ extern px_proposer *px_proposer_init(void *memory, size_t bytes, const px_propos
 
 /*
  * Settings that may change within a life; the others may not.  Ranges as for
- * px_proposer_params.  A lease already granted counts by what its own message
- * carried.
+ * px_proposer_params.
  */
 extern void px_proposer_retime(px_proposer *p, px_usec heartbeat_us, px_usec election_timeout_us,
-							   px_usec lease_us, bool lease_readable, uint16_t pipeline_depth);
+							   px_usec lease_us, uint16_t pipeline_depth);
 
 /* Changes px_proposer_params.early, for the slots that are proposed from now on. */
 extern void px_proposer_allow_early(px_proposer *p, bool allowed);
+
+/* Changes px_proposer_params.read_leases.  Leases that are no longer allowed are recalled. */
+extern void px_proposer_allow_leases(px_proposer *p, bool allowed);
 
 /*
  * ---- events ----
@@ -189,7 +189,7 @@ typedef struct px_forward_reply
 	bool leads;
 	px_read_answer read;    /* of px_read_at_once(), if there is one */
 	px_ballot unless_above; /* with it: it is void if the asker has promised more than
-								 * this.  0: it holds anyway */
+								 * this.  0, from a leader of release 1.2: it holds anyway */
 	px_ballot promised;     /* the receiver sets it: what its own acceptor has promised,
 								 * read after the answer came */
 } px_forward_reply;
@@ -201,18 +201,25 @@ typedef struct px_forward_reply
 typedef struct px_read_offer
 {
 	px_ballot ballot;
-	px_slot index; /* no node knows a later slot to be chosen in this ballot */
-	px_usec lease_until;
+	px_slot index;       /* no node knows a later slot to be chosen in this ballot */
 	px_node partners[2]; /* each makes a majority with the leader; 0: none */
 } px_read_offer;
 
 /*
  * Answer the request in a Forward, in 'reply'.  'promised' is the own acceptor's, 0 if that may not vote.  It
- * and the offer are read after the Forward came, and the clock after the offer.  False: the request is
+ * and the offer are read after the Forward came.  False: the request is
  * for the proposer.
  */
-extern bool px_read_at_once(const px_read_offer *offer, px_ballot promised, px_usec now,
-							const px_forward *m, px_forward_reply *reply);
+extern bool px_read_at_once(const px_read_offer *offer, px_ballot promised, const px_forward *m,
+							px_forward_reply *reply);
+
+/*
+ * Does this node hold a read lease?  Then *index covers every slot that any node knew to be chosen when the read
+ * began, but it may never be chosen itself.  All three arguments are read after the read began, the clock last.
+ * The offer may be all zero.
+ */
+extern bool px_read_leased(const px_acceptor *a, const px_read_offer *offer, px_usec now,
+						   px_slot *index);
 
 /*
  * ---- changing the configuration (protocol.md § 7) ----
@@ -326,11 +333,7 @@ typedef struct px_event
 {
 	px_event_kind kind;
 	px_usec now;      /* read after what the event reports had happened and after
-								 * the actions of the update before were carried out.
-								 * With lease_readable reads depend on it: a pause
-								 * between reading the clock and taking a request would
-								 * let a lease count that had run out when the request
-								 * was made */
+								 * the actions of the update before were carried out */
 	uint64_t wall_us; /* the caller's wall clock; a leader stamps values with
 								 * it, never below an earlier stamp.  Nothing else
 								 * looks at it */
@@ -354,7 +357,7 @@ typedef struct px_event
  */
 typedef enum px_action_kind
 {
-	PX_DO_PUBLISH,       /* publish (role, ballot, leader, chosen, lease) on this node,
+	PX_DO_PUBLISH,       /* publish (role, ballot, leader, chosen, offer) on this node,
 								 * px_acceptor_learn(ballot, chosen) included, before
 								 * any later action */
 	PX_DO_SEND_PREVOTE,  /* to, prevote */
@@ -391,12 +394,7 @@ typedef struct px_action
 			px_ballot ballot; /* own ballot when CANDIDATE or above, else 0 */
 			px_node leader;   /* best known; 0: none */
 			px_slot chosen;
-			px_usec lease_until; /* 0, or: as long as the clock, read *after* this and
-								 * chosen, is below it, chosen is a read index for this
-								 * node's sessions, without PX_EV_READ.  To be published
-								 * with chosen, as one; and to be cleared before a
-								 * proposer starts */
-			px_read_offer offer; /* likewise */
+			px_read_offer offer; /* to be cleared before a proposer starts */
 			bool ready;          /* role is LEADER and it serves */
 			bool removed;        /* this node is no member any more: by the newest
 								 * configuration it knows, or because a member said so.
@@ -508,7 +506,6 @@ typedef struct px_proposer_view
 								 * chosen, as this proposer knows it */
 	px_change_state change; /* at a leader */
 	px_slot change_slot;    /* where it was proposed, 0: not yet */
-	px_usec lease_until;    /* reads need no round before that; 0: they do */
 	bool leaving;           /* it leads and is no voter of 'config': it proposes
 								 * nothing any more, and stays until a majority of the
 								 * others has recorded that */

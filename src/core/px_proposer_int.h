@@ -13,6 +13,7 @@
  *	px_group_commit.c		whose batches the leader waits for before it begins a slot
  *	px_outbox.c		this node's own batches and when they are sent again
  *	px_read.c		the read index
+ *	px_read_lease.c	read leases
  *
  * One step has two halves: the event changes state and sets wishes ("open this
  * peer", "a beat is due"), then flush() (px_proposer.c) turns wishes into actions
@@ -50,6 +51,34 @@ typedef struct px_read_request
 	px_usec marker;       /* last sent_at used before it was registered */
 	bool confirmed;       /* the leader's own: it only waits until index is chosen */
 } px_read_request;
+
+/* A member's part in read leases, at the leader.  Times are by the leader's clock, except asked_at. */
+typedef struct px_holder
+{
+	bool promised; /* in this ballot, so it holds no lease of a former one */
+
+	/* it as an acceptor: the last Accept with names that it has taken */
+	px_usec remembers_from; /* its sent_at */
+	px_usec remembers_us;
+
+	/* its last request in the open stream */
+	px_lease_wish wish;
+	px_usec asked_at;
+	px_usec heard_at;
+
+	bool named;          /* in every Accept ... */
+	px_usec named_after; /* ... that was sent after this sent_at */
+	bool recalled;
+	px_usec distance_us; /* its shortest round trip since then */
+	px_usec granted_at;  /* sent_at of the last grant */
+	px_usec held_until;  /* its lease has certainly ended by then */
+
+	px_usec prompt_at; /* its last answer that came in time */
+	bool awaited;      /* the oldest slot in flight has a majority, and waits for it */
+	px_usec debt_us;   /* how long it has held up commits lately, as of blamed_at */
+	px_usec blamed_at;
+	px_usec barred_until;
+} px_holder;
 
 typedef struct px_peer
 {
@@ -90,8 +119,6 @@ typedef struct px_peer
 	bool held;             /* values are held back from it */
 	px_usec last_sent_at;  /* sent_at of that Accept; 0: none */
 	px_usec acked_sent_at; /* highest echoed, in the present ballot */
-	px_usec lease_until;   /* of the readable leases it granted in the present ballot,
-								 * by this node's clock, drift taken off; 0: none */
 
 	/* news of it */
 	px_slot applied;
@@ -123,6 +150,8 @@ typedef struct px_peer
 	px_read_answer answer; /* newest answer, repeated in each Accept */
 	bool answer_new;       /* not sent yet */
 	bool to_confirm;       /* a read waits until it acknowledges the next Accept */
+
+	px_holder lease; /* px_read_lease.c */
 } px_peer;
 
 typedef struct px_window_entry
@@ -136,7 +165,8 @@ typedef struct px_window_entry
 	px_usec proposed_at;
 	uint32_t origins; /* members whose batches it holds, a bit for each index in
 								 * config.members; all of them for a recovered value */
-	uint32_t vote_to; /* those of them that want the votes of all voters */
+	uint32_t early;   /* those of them that learn it early, and want the votes of lease holders */
+	uint32_t vote_to; /* those of these that want the votes of all voters */
 } px_window_entry;
 
 typedef struct px_intake_entry
@@ -254,11 +284,16 @@ struct px_proposer
 	uint64_t read_seq; /* of the last request made */
 	bool read_in_flight;
 	bool read_unsent; /* it must be (re)sent */
-	bool read_new;    /* made in this step */
 	bool read_done;   /* answered: PX_DO_READ_DONE is due */
 	px_slot read_index;
 	px_usec read_retry_at;
 	px_usec read_delay_us;
+
+	/* read leases */
+	px_leases named;           /* in every Accept */
+	px_holders former_holders; /* listed in promises ... */
+	px_usec former_until;      /* ... up to then */
+	px_usec held_up_since; /* the oldest slot in flight waits only for holders; 0: it does not */
 
 	uint64_t elections_started;
 	uint64_t elections_won;
@@ -270,7 +305,6 @@ struct px_proposer
 	px_node published_leader;
 	px_slot published_chosen;
 	px_slot published_early;
-	px_usec published_lease;
 	bool published_ready;
 	bool published_removed;
 
@@ -411,16 +445,25 @@ extern void px_read_begin_ballot(px_proposer *p);
 extern void px_read_new_leader(px_proposer *p);
 extern void px_read_asked(px_proposer *p, px_peer *peer, uint64_t incarnation, uint64_t seq);
 extern void px_read_local(px_proposer *p);
-extern px_read_offer px_read_offer_of(const px_proposer *p, px_usec lease_until);
+extern px_read_offer px_read_offer_of(const px_proposer *p);
 extern void px_read_replied(px_proposer *p, const px_forward_reply *m);
 extern void px_read_retry_soon(px_proposer *p);
 extern void px_read_timers(px_proposer *p);
 extern void px_read_register(px_proposer *p);
 extern void px_read_confirm(px_proposer *p);
-extern void px_read_granted(px_proposer *p, px_peer *peer, const px_accepted *m);
-extern px_usec px_read_lease_until(const px_proposer *p);
 extern void px_read_finish(px_proposer *p);
 extern uint64_t px_read_to_send(px_proposer *p);
 extern px_usec px_read_wake(const px_proposer *p);
+
+/* px_read_lease.c */
+extern void px_lease_begin_ballot(px_proposer *p);
+extern void px_lease_promised(px_proposer *p, px_peer *peer, const px_promise *m);
+extern void px_lease_accepted(px_proposer *p, px_peer *peer, const px_accepted *m);
+extern bool px_lease_lets_choose(px_proposer *p, px_slot slot);
+extern void px_lease_name(px_proposer *p);
+extern bool px_lease_grant_due(const px_proposer *p, const px_peer *peer);
+extern void px_lease_fill(px_proposer *p, px_peer *peer, px_accept *m);
+extern px_usec px_lease_beat_us(const px_proposer *p);
+extern px_usec px_lease_wake(const px_proposer *p);
 
 #endif /* PX_PROPOSER_INT_H */

@@ -21,7 +21,7 @@
  * by then (px_acceptor.c).  The leader's own answer passes no acceptor, so its own
  * requests need the whole majority.
  *
- * Where the leader and the asker are a majority, or a lease holds, the process that
+ * Where the leader and the asker are a majority, the process that
  * receives the request answers it *at once*, from what the proposer has published.
  * It looks at the leader's acceptor itself, and the asker looks at its own when the
  * answer has come: neither had promised a higher ballot when the read began.  That
@@ -37,33 +37,7 @@
  * its own no-op is chosen its watermark may lie below what former leaders told
  * clients.
  *
- * Under a *lease* no round is needed.  An acceptor that grants a readable lease
- * promises nobody else before it has run out; while a majority of the governing
- * configuration has granted one, nobody else can lead.  The leader counts a
- * grant from the moment it *sent* the message (it was received later) and takes
- * off what the other clock may gain on its own meanwhile.  It uses none any more
- * from the step in which it begins to hand over.  A request of this node's own
- * sessions is answered a step after PX_DO_READ_SENT: a session that came
- * between the reading of the clock and that action shares the answer, and may
- * have come after the lease.
- *
- * When a configuration has been chosen its voters' grants count, the former
- * ones' no more: nobody can know it is chosen before this leader does, and
- * from then on only a majority of the new ones can elect another.
- *
- * Sessions use a lease without asking the proposer:
- * - The leader publishes the end of its lease.  Its sessions use the published chosen watermark as the read index,
- *   and read the clock *after* they have read both values.  A pause in between is therefore harmless.  While the
- *   read index is above the watermark, no lease is published for sessions.  They ask the proposer, which answers
- *   without a confirmation when the index is chosen.
- * - If a step of the proposer shortens the lease, this is published before any message of the step is sent.  An
- *   extension of the lease is published only after the watermark of the same step.  A proposer clears the lease
- *   first when it starts or exits.
- * - A lease ends when its holder becomes a candidate again (protocol.md § 3, step 3).  An acceptor that has
- *   promised the holder's next ballot therefore grants the lease that this ballot requests, even if it is shorter.
- * - The acceptor lock orders promises and grants, but not the receipt of messages or their answers.  Once a Prepare
- *   of another node has been promised because a lease had expired, the lease counts as expired for every later
- *   Prepare, including one that was received while the lease was valid.
+ * A node with a read lease needs none of this while it has applied its mark (px_read_lease.c).
  *
  * Volatile; the asker repeats a request after a time-out and to a new leader,
  * under its old number: any answer to that number is of after the asking.
@@ -89,7 +63,6 @@ px_read_begin_ballot(px_proposer *p)
 		memset(&peer->want, 0, sizeof(peer->want));
 		memset(&peer->answer, 0, sizeof(peer->answer));
 		peer->answer_new = false;
-		peer->lease_until = 0;
 	}
 }
 
@@ -166,36 +139,6 @@ px_read_chosen(px_proposer *p)
 }
 
 /*
- * An Accept that asked for a readable lease was taken.  What counts is what that
- * message carried, not what is set now.
- */
-void
-px_read_granted(px_proposer *p, px_peer *peer, const px_accepted *m)
-{
-	px_usec drift;
-
-	if (!m->lease_readable)
-		return;
-	drift = m->lease_us / 1000000 * p->params.drift_ppm +
-			m->lease_us % 1000000 * p->params.drift_ppm / 1000000 + 1;
-	if (m->lease_us > drift)
-		peer->lease_until = px_max64(peer->lease_until, m->sent_at + m->lease_us - drift);
-}
-
-/* Until when a majority has granted; 0: there is none, or it is not used. */
-px_usec
-px_read_lease_until(const px_proposer *p)
-{
-	uint64_t until[PX_MAX_MEMBERS] = {0};
-
-	if (p->role != PX_LEADER)
-		return 0;
-	for (int i = 0; i < p->config.n_members; i++)
-		until[i] = p->peers[i].lease_until;
-	return px_quorum_watermark(&p->config, until);
-}
-
-/*
  * Do the own acceptor and the asker make a majority?  An acceptor that owes an answer may wait for
  * its disk, so then the leader asks the others as well.
  */
@@ -206,15 +149,11 @@ own_acceptor_suffices(const px_proposer *p, const px_peer *own, const px_peer *a
 		   px_quorum_size(&p->config) == 2 && own->open && own->waiting_since == 0;
 }
 
-/*
- * Make this node's next request, and note requests that have just come, or
- * answer them at once.
- */
+/* Make this node's next request, and note requests that have just come. */
 void
 px_read_register(px_proposer *p)
 {
 	px_peer *own = px_peer_find(p, p->params.self);
-	bool leased;
 
 	if (p->read_wanted && !p->read_in_flight && !p->read_done && p->leader != 0)
 	{
@@ -223,7 +162,6 @@ px_read_register(px_proposer *p)
 		p->read_wanted = false;
 		p->read_in_flight = true;
 		p->read_unsent = true;
-		p->read_new = true;
 		p->read_seq++;
 		p->read_delay_us = 4 * p->params.heartbeat_us;
 		a->u.read.seq = p->read_seq;
@@ -235,23 +173,12 @@ px_read_register(px_proposer *p)
 		p->read_unsent = false;
 		px_read_asked(p, own, p->params.incarnation, p->read_seq);
 	}
-	leased = p->now < px_read_lease_until(p);
 	for (int i = 0; i < p->config.n_members; i++)
 	{
 		px_peer *peer = &p->peers[i];
 
 		if (peer->want.seq == 0 || peer->want.registered)
 			continue;
-		if (leased && peer == own && p->read_new)
-		{
-			p->again = true;
-			continue;
-		}
-		if (leased)
-		{
-			answer(p, peer, px_read_index(p));
-			continue;
-		}
 		peer->want.registered = true;
 		peer->want.index = px_read_index(p);
 		peer->want.marker = p->last_sent_at;
@@ -302,9 +229,9 @@ px_read_local(px_proposer *p)
 
 /* Of a leader that is ready. */
 px_read_offer
-px_read_offer_of(const px_proposer *p, px_usec lease_until)
+px_read_offer_of(const px_proposer *p)
 {
-	px_read_offer offer = {p->ballot, px_read_index(p), lease_until, {0, 0}};
+	px_read_offer offer = {p->ballot, px_read_index(p), {0, 0}};
 	int n = 0;
 
 	if (px_quorum_size(&p->config) > 2)
@@ -318,23 +245,31 @@ px_read_offer_of(const px_proposer *p, px_usec lease_until)
 }
 
 bool
-px_read_at_once(const px_read_offer *offer, px_ballot promised, px_usec now, const px_forward *m,
+px_read_at_once(const px_read_offer *offer, px_ballot promised, const px_forward *m,
 				px_forward_reply *reply)
 {
 	bool partner = m->from == offer->partners[0] || m->from == offer->partners[1];
 
 	if (m->read_seq == 0 || offer->ballot == 0 || m->chosen < offer->index)
 		return false;
-	if (now < offer->lease_until)
-		reply->unless_above = 0;
-	else if (partner && promised == offer->ballot)
-		reply->unless_above = offer->ballot;
-	else
+	if (!partner || promised != offer->ballot)
 		return false;
+	reply->unless_above = offer->ballot;
 	reply->read.incarnation = m->incarnation;
 	reply->read.seq = m->read_seq;
 	reply->read.index = offer->index;
 	return true;
+}
+
+/*
+ * No higher ballot chooses anything while the lease lasts.  So on the leader's own node the published index is
+ * enough, and reads do not wait for the slots in flight.
+ */
+bool
+px_read_leased(const px_acceptor *a, const px_read_offer *offer, px_usec now, px_slot *index)
+{
+	*index = offer->ballot == a->promised ? px_min64(a->mark, offer->index) : a->mark;
+	return now < a->reads_until;
 }
 
 /* The leader's node has answered a Forward, and perhaps the request in it. */

@@ -64,6 +64,7 @@ px_recovery_begin(px_proposer *p)
 	}
 	px_intake_clear(p);
 	px_read_begin_ballot(p);
+	px_lease_begin_ballot(p);
 	for (int i = 0; i < p->config.n_members; i++)
 	{
 		p->peers[i].stream = 0;
@@ -218,6 +219,7 @@ px_recovery_promise(px_proposer *p, px_peer *peer, const px_promise *m)
 	peer->refused = false;
 	peer->answered_at = p->now;
 	peer->known = m->chosen;
+	px_lease_promised(p, peer, m);
 	peer->reported = 0;
 	for (int i = 0; i < m->n_entries; i++)
 	{

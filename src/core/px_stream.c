@@ -71,6 +71,9 @@ px_stream_reset(px_proposer *p, px_peer *peer)
 	peer->slow_since = 0;
 	peer->early = 0;
 	peer->told_vote = 0;
+
+	/* The next stream may lead to a restarted server, with another clock. */
+	peer->lease.wish = PX_LEASE_NONE;
 }
 
 /* A member answered that a higher ballot stands: this one is over. */
@@ -120,6 +123,7 @@ px_stream_propose(px_proposer *p, uint32_t len, uint32_t origins)
 	w->chosen = false;
 	w->len = len;
 	w->origins = origins;
+	w->early = 0;
 	w->vote_to = 0;
 	w->proposed_at = p->now;
 	p->proposed = slot;
@@ -293,7 +297,8 @@ count_chosen(px_proposer *p)
 
 		for (int i = 0; i < p->config.n_members; i++)
 			yes[i] = px_stream_counts(p, &p->peers[i], p->chosen + 1);
-		if (px_quorum_tally(&p->config, yes, no) != PX_TALLY_WON)
+		if (px_quorum_tally(&p->config, yes, no) != PX_TALLY_WON ||
+			!px_lease_lets_choose(p, p->chosen + 1))
 			break;
 		p->chosen++;
 		px_see_log_time(p, px_window_at(p, p->chosen)->log_time_us);
@@ -368,6 +373,7 @@ px_stream_progress(px_proposer *p)
 	if (!px_leads(p) || p->collecting)
 		return;
 	count_chosen(p);
+	px_lease_name(p);
 	if (p->round_more)
 	{
 		if (p->chosen == p->round_end)
@@ -458,13 +464,11 @@ send_accept(px_proposer *p, px_peer *peer, uint16_t n_values)
 
 	/* once withdrawn, no lease is asked for again in this ballot */
 	if (p->role != PX_HANDING_OVER)
-	{
 		m->lease_us = p->params.lease_us;
-		m->lease_readable = p->params.lease_readable;
-	}
 	m->truncatable = truncatable(p);
 	m->read = peer->answer;
 	px_early_fill(p, peer, m);
+	px_lease_fill(p, peer, m);
 
 	peer->send_next += n_values;
 	peer->told_chosen = p->chosen;
@@ -511,13 +515,15 @@ tell_at(const px_proposer *p, const px_peer *peer)
  * Must the peer hear what is chosen although there is nothing else to send?
  * At once, if its own commands or its read index are among it; else a moment later, for the next
  * Accept will say it too, and each message costs both sides.  While nothing is in
- * flight no Accept follows soon: then who waits for what others change hears at once, too.
+ * flight no Accept follows soon: then who waits for what others change, or holds a read lease, hears at
+ * once, too.
  */
 static bool
 must_tell(const px_proposer *p, const px_peer *peer)
 {
 	return peer->told_chosen < p->chosen &&
-		   (peer->tell || p->role != PX_LEADER || (peer->watched && p->chosen == p->proposed) ||
+		   (peer->tell || p->role != PX_LEADER ||
+			((peer->watched || peer->lease.named) && p->chosen == p->proposed) ||
 			peer->answer.index > peer->told_chosen || p->now >= tell_at(p, peer));
 }
 
@@ -543,6 +549,8 @@ must_tell(const px_proposer *p, const px_peer *peer)
 static bool
 preferred(const px_peer *a, const px_peer *b)
 {
+	if (a->lease.named != b->lease.named && a->hedged_at == b->hedged_at)
+		return a->lease.named; /* it gets every value at once anyway */
 	if (a->hedged_at != b->hedged_at)
 		return a->hedged_at < b->hedged_at;
 	if (a->eager != b->eager)
@@ -622,7 +630,7 @@ holds_batch_for(px_proposer *p, const px_peer *peer, px_slot from)
 static bool
 may_hold(px_proposer *p, const px_peer *peer, px_slot from)
 {
-	if (peer->watched && p->proposed == p->chosen + 1)
+	if (peer->lease.named || (peer->watched && p->proposed == p->chosen + 1))
 		return false;
 	return p->params.thrifty && p->role == PX_LEADER && !p->leaving &&
 		   peer->node != p->params.self && !peer->eager && !p->beat && !p->hedge &&
@@ -685,9 +693,10 @@ send_to(px_proposer *p, px_peer *peer)
 	/*
 	 * Without values it goes out when the peer does not know its position or
 	 * must hear what is chosen (the own node was told by PX_DO_PUBLISH), when
-	 * an answer, a confirmation or a vote is waited for, and as heartbeat.
+	 * an answer, a confirmation, a lease or a vote is waited for, and as heartbeat.
 	 */
 	if (chunks == 0 && (peer->send_next == 0 || p->beat || peer->answer_new || peer->to_confirm ||
+						px_lease_grant_due(p, peer) ||
 						(!own && (must_tell(p, peer) || px_early_vote_due(p, peer)))))
 		send_accept(p, peer, 0);
 }
@@ -712,7 +721,6 @@ send_farewells(px_proposer *p)
 		send_accept(p, peer, 0);
 		m = &p->up->actions[p->up->n_actions - 1].u.accept;
 		m->lease_us = 0;
-		m->lease_readable = false;
 		m->truncatable = 0;
 	}
 	p->n_parting = 0;
@@ -779,7 +787,7 @@ px_stream_accepted(px_proposer *p, px_peer *peer, const px_accepted *m)
 	peer->known = px_max64(peer->known, m->applied);
 	if (peer->first <= peer->known + 1)
 		peer->known = px_max64(peer->known, peer->next - 1);
-	px_read_granted(p, peer, m);
+	px_lease_accepted(p, peer, m);
 	px_read_confirm(p);
 }
 
@@ -851,7 +859,7 @@ px_stream_timers(px_proposer *p)
 
 		/* one heartbeat for all: an idle leader wakes once an interval */
 		if (peer->open && peer->last_sent_at != 0 &&
-			p->now >= peer->last_sent_at + p->params.heartbeat_us)
+			p->now >= peer->last_sent_at + px_lease_beat_us(p))
 			p->beat = true;
 	}
 }
@@ -874,7 +882,7 @@ px_stream_wake(const px_proposer *p)
 		at = px_earlier(at, peer->reopen_at);
 		if (px_leads(p) && !p->collecting && peer->open && peer->last_sent_at != 0)
 		{
-			at = px_earlier(at, peer->last_sent_at + p->params.heartbeat_us);
+			at = px_earlier(at, peer->last_sent_at + px_lease_beat_us(p));
 			if (peer->untold_since != 0 && peer->node != p->params.self)
 				at = px_earlier(at, tell_at(p, peer));
 			if (peer->held)

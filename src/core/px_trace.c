@@ -81,6 +81,8 @@ add_promise(line *l, px_node from, const px_promise *m)
 		return;
 	}
 	add(l, " chosen %llu last %llu", U(m->chosen), U(m->last));
+	if (m->leases.us != 0)
+		add(l, " holders %llx", U(m->leases.holders));
 	for (int i = 0; i < m->n_entries; i++)
 	{
 		add(l, " %llu@%llu.%u%s", U(m->entries[i].slot), U(px_ballot_round(m->entries[i].ballot)),
@@ -101,6 +103,8 @@ add_accepted(line *l, px_node from, const px_accepted *m)
 	}
 	add(l, " first %llu next %llu applied %llu durable %llu", U(m->first), U(m->next),
 		U(m->applied), U(m->durable));
+	if (m->wish != PX_LEASE_NONE)
+		add(l, " wants a lease");
 }
 
 static void
@@ -212,6 +216,10 @@ add_accept(line *l, const px_accept *m)
 		add(l, " early %llu vote %llu", U(m->early.upto), U(m->early.leader_vote));
 	if (m->lease_us == 0)
 		add(l, " no lease");
+	if (m->leases.us != 0)
+		add(l, " holders %llx", U(m->leases.holders));
+	if (m->grant.us != 0 || m->grant.recall)
+		add(l, m->grant.recall ? " recall" : " grant");
 	if (m->read.seq != 0)
 		add(l, " read %llu/%llu index %llu", U(m->read.incarnation), U(m->read.seq),
 			U(m->read.index));
@@ -229,9 +237,8 @@ px_trace_action(char *buf, size_t cap, px_node self, const px_action *a)
 			add(&l, " publish %s", px_role_name(a->u.publish.role));
 			if (a->u.publish.ballot != 0)
 				add_ballot(&l, "ballot", a->u.publish.ballot);
-			add(&l, " leader n%u chosen %llu%s%s%s", (unsigned) a->u.publish.leader,
+			add(&l, " leader n%u chosen %llu%s%s", (unsigned) a->u.publish.leader,
 				U(a->u.publish.chosen), a->u.publish.ready ? " ready" : "",
-				a->u.publish.lease_until != 0 ? " leased" : "",
 				a->u.publish.removed ? " removed" : "");
 			break;
 		case PX_DO_SEND_PREVOTE:

@@ -4,7 +4,7 @@
  *
  * Setting the flag does most of the work.  Clients leave (drain/clients.c).  The node tells the leader, which grades it as
  * slow: it keeps the locks of its transactions, but gives up the lock manager and the leadership, and the other nodes take
- * each sequence that they use.  This file waits for all that, and returns the remaining sequences.
+ * each sequence that they use.  It returns its read lease.  This file waits for all that, and returns the remaining sequences.
  *
  * The node goes on voting and applying the log.  Safety depends on none of this.
  *
@@ -26,6 +26,7 @@
 #include "base/shmem.h"
 #include "drain/clients.h"
 #include "drain/state.h"
+#include "reads/read_lease.h"
 #include "row_locks/manager.h"
 #include "sequences/nextval.h"
 #include "session/fitness.h"
@@ -164,6 +165,8 @@ paxos_drain(PG_FUNCTION_ARGS)
 	values[1] = BoolGetDatum(await_hand_over());
 	if (reaches_leader())
 		paxos_ordered_release_all();
+	while (paxos_read_lease_is_held())
+		sleep_briefly();
 	return HeapTupleGetDatum(heap_form_tuple(BlessTupleDesc(desc), values, nulls));
 }
 

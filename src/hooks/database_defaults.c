@@ -2,7 +2,7 @@
  * database_defaults.c
  *	  The defaults of settings in a replicated database.
  *
- * paxos_replicate_database() changes nothing but the defaults listed below; each feature reads its own
+ * paxos_replicate_database() changes nothing but the defaults that this file sets; each feature reads its own
  * setting.  They are set with PGC_S_DYNAMIC_DEFAULT, the source just above the built-in value.  So SHOW
  * and RESET work as usual, a rollback does not undo them, and a value from the configuration file, or
  * for a database, role or session, takes precedence.
@@ -55,7 +55,8 @@ static const struct
 	{"paxos.transparent_reads", "off", "on"},
 };
 
-static bool in_force = false;       /* the defaults of a replicated database are set */
+static bool in_force = false; /* the defaults of a replicated database are set */
+static bool leases_in_force = false;
 static TimestampTz reload_time = 0; /* PgReloadTime when they were set */
 static bool checked = false;        /* in this transaction */
 static bool logged_in = false;
@@ -97,6 +98,7 @@ void
 paxos_database_defaults_update(void)
 {
 	bool wanted;
+	bool leases;
 
 	if (checked || !IsTransactionState() || IsInParallelMode())
 		return;
@@ -104,16 +106,19 @@ paxos_database_defaults_update(void)
 	if (!runs_user_statements())
 		return;
 	wanted = paxos_database_replicated() && !RecoveryInProgress() && !dumps_base_backup();
+	leases = wanted && paxos_database_replicates_all_kinds();
 
 	/* A reload restores the built-in value of a setting that has been removed from the file. */
-	if (wanted == in_force && (!wanted || reload_time == PgReloadTime))
+	if (wanted == in_force && leases == leases_in_force && (!wanted || reload_time == PgReloadTime))
 		return;
 	if (wanted && get_database_oid(paxos_database, true) != MyDatabaseId)
 		return;
 	for (int i = 0; i < lengthof(defaults); i++)
 		SetConfigOption(defaults[i].name, wanted ? defaults[i].replicated : defaults[i].built_in,
 						PGC_USERSET, PGC_S_DYNAMIC_DEFAULT);
+	SetConfigOption("paxos.lease_reads", leases ? "on" : "off", PGC_SIGHUP, PGC_S_DYNAMIC_DEFAULT);
 	in_force = wanted;
+	leases_in_force = leases;
 	reload_time = PgReloadTime;
 }
 

@@ -809,7 +809,7 @@ paxos_kv_get(PG_FUNCTION_ARGS)
 	value_attnum = all.column[1]->attnum;
 	relation_close(rel, AccessShareLock);
 
-	paxos_wait_read_index();
+	paxos_wait_up_to_date();
 
 	/* The value may be younger than a REVOKE. */
 	rel = table_open(relid, AccessShareLock);

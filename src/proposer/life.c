@@ -212,7 +212,6 @@ do_publish(PaxosLife *life, const px_action *a)
 	paxos_shared->ballot = life->ballot;
 	paxos_shared->leader = life->leader;
 	paxos_shared->leader_chosen = life->chosen;
-	paxos_shared->lease_until = a->u.publish.lease_until;
 	paxos_shared->read_offer = a->u.publish.offer;
 	paxos_shared->ready = life->ready;
 	LWLockRelease(paxos_proposer_lock);

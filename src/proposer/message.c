@@ -441,15 +441,20 @@ paxos_peer_send_accept(PaxosPeer *peer, const px_accept *m, px_usec now)
 {
 	Params p;
 	PaxosPending *sent;
+	px_usec leases_us = 0; /* a member confirms only the read leases that it has been sent */
 
 	if (peer->state != PAXOS_PEER_UP)
 		return; /* spare the encoding */
 	if (peer->takes_compact)
 	{
 		PaxosSender sender = {our_cluster, paxos_version_with(peer->node), our_node};
+		px_accept known = *m;
 
+		if (sender.version < PAXOS_VERSION_1_3)
+			known.leases = (px_leases){0};
+		leases_us = known.leases.us;
 		resetStringInfo(&array_buf);
-		paxos_accept_write(&array_buf, &sender, m);
+		paxos_accept_write(&array_buf, &sender, &known);
 		p.n = 0;
 		p.bytes = MESSAGE_OVERHEAD_BYTES;
 		add_bytes(&p, array_buf.data, array_buf.len);
@@ -477,8 +482,7 @@ paxos_peer_send_accept(PaxosPeer *peer, const px_accept *m, px_usec now)
 	sent->ballot = m->ballot;
 	sent->stream = m->stream;
 	sent->sent_at = m->sent_at;
-	sent->lease_us = m->lease_us;
-	sent->lease_readable = m->lease_readable;
+	sent->leases_us = leases_us;
 }
 
 void
@@ -756,6 +760,8 @@ decode_promise(PaxosPeer *peer, const PGresult *res, const PaxosPending *sent, p
 	ArrayReader ballots;
 	ArrayReader chosens;
 	ArrayReader vals;
+	const char *leases;
+	uint32 leases_len;
 
 	m->refusal = get_int4(res, 0);
 	m->ballot = sent->ballot;
@@ -769,7 +775,7 @@ decode_promise(PaxosPeer *peer, const PGresult *res, const PaxosPending *sent, p
 	if (!array_open(&slots, res, 5, INT8OID) || !array_open(&ballots, res, 6, INT8OID) ||
 		!array_open(&chosens, res, 7, BOOLOID) || !array_open(&vals, res, 8, BYTEAOID) ||
 		slots.n > PX_MAX_WINDOW || ballots.n != slots.n || chosens.n != slots.n ||
-		vals.n != slots.n)
+		(vals.n != slots.n && vals.n != slots.n + 1))
 		return false;
 
 	peer->entries =
@@ -790,7 +796,9 @@ decode_promise(PaxosPeer *peer, const PGresult *res, const PaxosPending *sent, p
 		e->chosen = *chosen != 0;
 		e->value.data = (const uint8_t *) value;
 	}
-	return true;
+	m->leases = (px_leases){0};
+	return vals.n == slots.n || (array_next(&vals, &leases, &leases_len) &&
+								 paxos_leases_read(leases, leases_len, &m->leases));
 }
 
 /* What an answer to an Accept does not say again. */
@@ -801,8 +809,7 @@ echo_accept(const PaxosPending *sent, PaxosPeerEvent *event)
 	event->u.accepted.ballot = sent->ballot;
 	event->u.accepted.stream = sent->stream;
 	event->u.accepted.sent_at = sent->sent_at;
-	event->u.accepted.lease_us = sent->lease_us;
-	event->u.accepted.lease_readable = sent->lease_readable;
+	event->u.accepted.leases_us = sent->leases_us;
 }
 
 bool
@@ -832,6 +839,8 @@ paxos_peer_decode(PaxosPeer *peer, const PGresult *res, const PaxosPending *sent
 			event->u.accepted.refusal = get_int4(res, 0) & ~PAXOS_ANSWER_WATCHED;
 			event->u.accepted.watched = (get_int4(res, 0) & PAXOS_ANSWER_WATCHED) != 0;
 			event->u.accepted.unused = false;
+			event->u.accepted.wish = PX_LEASE_NONE;
+			event->u.accepted.asked_at = 0;
 			event->u.accepted.promised = get_int8(res, 1);
 			event->u.accepted.first = get_int8(res, 2);
 			event->u.accepted.next = get_int8(res, 3);

@@ -57,8 +57,7 @@ typedef struct PaxosPending
 	uint64 stream;
 	px_slot w;
 	px_usec sent_at;
-	px_usec lease_us;
-	bool lease_readable;
+	px_usec leases_us;
 	bool commands; /* a Forward with batches */
 } PaxosPending;
 

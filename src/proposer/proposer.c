@@ -73,6 +73,7 @@
 #include "base/idle_node.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/version.h"
 #include "base/worker.h"
 #include "drain/state.h"
 #include "net/connection.h"
@@ -103,6 +104,9 @@
  * nodes corrected in opposite ways differ by a fifth.
  */
 #define LEASE_DRIFT_PPM 200000
+
+/* Writes pause for so long when the holder of a read lease fails. */
+#define READ_LEASE_US 250000
 
 /* How long a leader that is told to end tries to hand over. */
 #define HAND_OVER_US 1000000
@@ -186,7 +190,6 @@ withdraw_published(void)
 	paxos_shared->role = PX_FOLLOWER;
 	paxos_shared->ballot = 0;
 	paxos_shared->leader = 0;
-	paxos_shared->lease_until = 0;
 	paxos_shared->read_offer = (px_read_offer){0};
 	paxos_shared->ready = paxos_shared->reaches_leader = false;
 	for (int i = 0; i < paxos_shared->n_peers; i++)
@@ -451,6 +454,7 @@ publish_status(PaxosLife *life)
 	leads = view.role >= PX_RECOVERING;
 
 	px_proposer_allow_early(life->core, leads && paxos_early_learning);
+	px_proposer_allow_leases(life->core, leads && paxos_version_in_use() >= PAXOS_VERSION_1_3);
 
 	LWLockAcquire(paxos_proposer_lock, LW_EXCLUSIVE);
 	paxos_shared->incarnation = life->incarnation;
@@ -681,7 +685,7 @@ reload_settings(PaxosLife *life)
 	 * and check_identity() will see it */
 	(void) paxos_look_up_membership();
 	px_proposer_retime(life->core, (px_usec) paxos_heartbeat_interval_ms * 1000,
-					   election_timeout_us(), election_timeout_us(), paxos_lease_reads,
+					   election_timeout_us(), election_timeout_us(),
 					   (uint16_t) Min(paxos_pipeline_depth, PX_MAX_WINDOW));
 }
 
@@ -763,7 +767,7 @@ begin_life(PaxosLife *life)
 	params.max_value_bytes = PX_MAX_VALUE_BYTES;
 	params.intake_bytes = INTAKE_BYTES;
 	params.lease_us = election_timeout_us();
-	params.lease_readable = paxos_lease_reads;
+	params.read_lease_us = READ_LEASE_US;
 	params.drift_ppm = LEASE_DRIFT_PPM;
 
 	/* Large, and mostly never touched: the system gives it page by page. */
@@ -901,7 +905,6 @@ paxos_proposer_main(Datum arg)
 					   &paxos_shared->proposer_procno);
 	before_shmem_exit(at_exit, (Datum) 0);
 	LWLockAcquire(paxos_proposer_lock, LW_EXCLUSIVE);
-	paxos_shared->lease_until = 0; /* acceptors let its holder stand through it */
 	paxos_shared->read_offer = (px_read_offer){0};
 	LWLockRelease(paxos_proposer_lock);
 	pgstat_report_appname("paxos proposer");

@@ -110,7 +110,7 @@ paxos_try_catch_up(void)
 	if (!is_member_with_tables() || paxos_now_us() >= deadline)
 		return false;
 	paxos_use_note();
-	return paxos_member_caught_up_in_time(deadline);
+	return paxos_up_to_date_in_time(deadline);
 }
 
 bool

@@ -289,8 +289,10 @@ wait_for(const PaxosWaited *want)
 	}
 	else if (want->level >= PAXOS_READ_BOUNDED)
 	{
-		index =
-			paxos_reads_are_transparent() ? paxos_statement_read_index() : paxos_wait_read_index();
+		/* A bounded read wants a read index that later ones can use, and makes no write wait. */
+		index = paxos_reads_are_transparent()       ? paxos_statement_read_index()
+				: want->level == PAXOS_READ_BOUNDED ? paxos_wait_read_index()
+													: paxos_wait_up_to_date();
 		if (index < slot)
 			paxos_wait_applied(slot);
 		slot = Max(slot, index);

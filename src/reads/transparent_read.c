@@ -80,7 +80,7 @@ paxos_statement_read_index(void)
 {
 	if (!message_has_waited())
 	{
-		read_index = paxos_wait_read_index();
+		read_index = paxos_wait_up_to_date();
 		waited_for = GetCurrentStatementStartTimestamp();
 	}
 	return read_index;

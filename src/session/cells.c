@@ -182,6 +182,8 @@ paxos_cell_move(int number, PaxosCellState to)
 		list_remove(PAXOS_LIST_READS, number);
 		if (from == PAXOS_CELL_READ_WANTED)
 			pg_atomic_fetch_sub_u32(&paxos_queue->n_read_wanted, 1);
+		if (cell->mark != 0)
+			pg_atomic_fetch_sub_u32(&paxos_queue->n_wait_applied, 1);
 	}
 	else if (from == PAXOS_CELL_WAIT_APPLIED)
 	{
@@ -208,6 +210,8 @@ paxos_cell_move(int number, PaxosCellState to)
 		list_append(PAXOS_LIST_READS, number);
 		if (to == PAXOS_CELL_READ_WANTED)
 			pg_atomic_fetch_add_u32(&paxos_queue->n_read_wanted, 1);
+		if (cell->mark != 0)
+			pg_atomic_fetch_add_u32(&paxos_queue->n_wait_applied, 1);
 	}
 	else if (to == PAXOS_CELL_WAIT_APPLIED)
 	{

@@ -69,6 +69,7 @@ typedef struct PaxosCell
 
 	/* reads */
 	uint64 read_seq; /* READ_SENT: the request that covers it */
+	px_slot mark;    /* READ_*: the read may also end when this is applied; 0: there is no lease */
 	px_slot target;  /* WAIT_APPLIED and after */
 
 	char here[PAXOS_CELL_BYTES];
@@ -90,8 +91,8 @@ typedef struct PaxosQueue
 	pg_atomic_uint32 n_urgent; /* of those */
 	pg_atomic_uint64 queued_bytes;
 	pg_atomic_uint32 n_read_wanted;
-	pg_atomic_uint32 n_wait_applied;
-	pg_atomic_uint32 n_waiting; /* cells neither FREE nor DONE */
+	pg_atomic_uint32 n_wait_applied; /* includes the reads with a mark */
+	pg_atomic_uint32 n_waiting;      /* cells neither FREE nor DONE */
 
 	/*
 	 * The request for a read index that was sent last, and when; the newest index

@@ -399,6 +399,14 @@ paxos_queue_applied(px_slot applied)
 		if (paxos_queue->cells[i].target <= applied)
 			paxos_cell_finish(i, PAXOS_REPLY_RESULT);
 	}
+	for (int i = paxos_queue->head[PAXOS_LIST_READS]; i >= 0; i = next)
+	{
+		PaxosCell *cell = &paxos_queue->cells[i];
+
+		next = cell->next;
+		if (cell->mark != 0 && cell->mark <= applied)
+			paxos_cell_wait_applied(i, cell->mark);
+	}
 	LWLockRelease(paxos_queue_lock);
 }
 

@@ -33,6 +33,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "command/compress.h"
+#include "reads/read_lease.h"
 #include "session/cells.h"
 #include "session/doomed.h"
 #include "session/fitness.h"
@@ -998,34 +999,20 @@ wait_for_read(int number, px_usec deadline)
 	return target;
 }
 
-/*
- * The read index at once, while the published lease holds.  The clock is read last: at
- * that moment no other ballot can have a majority, so what had been acknowledged when we
- * came was chosen by this leader, who published it before anybody could know.  A pause
- * after it is harmless, for the snapshot is taken later still.
- */
-static bool
-leased_read_index(px_slot *index)
-{
-	px_usec until;
-
-	LWLockAcquire(paxos_proposer_lock, LW_SHARED);
-	until = paxos_shared->lease_until;
-	*index = paxos_shared->leader_chosen;
-	LWLockRelease(paxos_proposer_lock);
-	return until != 0 && paxos_now_us() < until;
-}
-
-/* Its cell, with interrupts held off. */
+/* Its cell, with interrupts held off.  The read ends with the read index or with the mark, whichever is applied first. */
 static int
-begin_read(void)
+begin_read(px_slot mark)
 {
 	int number = my_cell();
 
 	HOLD_INTERRUPTS();
 	LWLockAcquire(paxos_queue_lock, LW_EXCLUSIVE);
 	paxos_queue->cells[number].generation++;
+	paxos_queue->cells[number].mark = mark;
 	paxos_cell_move(number, PAXOS_CELL_READ_WANTED);
+	pg_memory_barrier();
+	if (mark != 0 && pg_atomic_read_u64(&paxos_queue->applied) >= mark)
+		paxos_cell_wait_applied(number, mark);
 	LWLockRelease(paxos_queue_lock);
 	paxos_wake_proposer();
 	return number;
@@ -1035,16 +1022,25 @@ px_slot
 paxos_wait_read_index(void)
 {
 	px_usec deadline = deadline_from(paxos_now_us());
-	px_slot index;
 
 	paxos_require_member();
-	if (leased_read_index(&index))
-	{
-		pg_atomic_fetch_add_u64(&paxos_shared->n_lease_reads, 1);
-		paxos_wait_applied(index);
-		return index;
-	}
-	return wait_for_read(begin_read(), deadline);
+	return wait_for_read(begin_read(0), deadline);
+}
+
+px_slot
+paxos_wait_up_to_date(void)
+{
+	px_slot mark;
+	PaxosLeaseCover cover;
+
+	paxos_require_member();
+	cover = paxos_read_lease_use(&mark);
+	if (cover != PAXOS_LEASE_COVERS)
+		return wait_for_read(begin_read(cover == PAXOS_LEASE_PENDING ? mark : 0),
+							 deadline_from(paxos_now_us()));
+	if (pg_atomic_read_u64(&paxos_queue->applied) < mark)
+		paxos_wait_applied(mark);
+	return mark;
 }
 
 /* Its cell, with interrupts held off; -1: nothing to wait for. */
@@ -1053,7 +1049,6 @@ begin_wait_applied(px_slot upto)
 {
 	int number;
 
-	paxos_require_member();
 	if (pg_atomic_read_u64(&paxos_queue->applied) >= upto)
 		return -1;
 	number = my_cell();
@@ -1070,8 +1065,10 @@ void
 paxos_wait_applied(px_slot upto)
 {
 	px_usec deadline = deadline_from(paxos_now_us());
-	int number = begin_wait_applied(upto);
+	int number;
 
+	paxos_require_member();
+	number = begin_wait_applied(upto);
 	if (number >= 0)
 		(void) wait_for_read(number, deadline);
 }
@@ -1091,26 +1088,31 @@ read_in_time(int number, px_usec deadline)
 bool
 paxos_applied_in_time(px_slot upto, px_usec deadline)
 {
-	int number = begin_wait_applied(upto);
+	int number;
 
+	paxos_require_member();
+	number = begin_wait_applied(upto);
 	return number < 0 || read_in_time(number, deadline);
 }
 
 bool
-paxos_member_caught_up_in_time(px_usec deadline)
+paxos_up_to_date_in_time(px_usec deadline)
 {
-	px_slot index;
+	px_slot mark;
+	PaxosLeaseCover cover = paxos_read_lease_use(&mark);
+	int number;
 
-	if (leased_read_index(&index))
-		return paxos_applied_in_time(index, deadline);
-	return read_in_time(begin_read(), deadline);
+	if (cover != PAXOS_LEASE_COVERS)
+		return read_in_time(begin_read(cover == PAXOS_LEASE_PENDING ? mark : 0), deadline);
+	number = begin_wait_applied(mark);
+	return number < 0 || read_in_time(number, deadline);
 }
 
 bool
 paxos_caught_up_in_time(px_usec deadline)
 {
 	paxos_require_member();
-	return paxos_member_caught_up_in_time(deadline);
+	return read_in_time(begin_read(0), deadline);
 }
 
 bool

@@ -94,6 +94,12 @@ extern char *paxos_why_undecided(void);
 extern px_slot paxos_wait_read_index(void);
 
 /*
+ * The same without a message, if this node holds a read lease and paxos.lease_reads is on.  That relies on clocks,
+ * so it is for ordinary reads, and not for what must be right whatever they do.
+ */
+extern px_slot paxos_wait_up_to_date(void);
+
+/*
  * When this session sent its last write that has reached its slot; 0: never.  This node has applied all
  * that any node had applied by then.
  */
@@ -107,8 +113,11 @@ extern bool paxos_applied_in_time(px_slot upto, px_usec deadline);
 /* The same of every write acknowledged anywhere before the call. */
 extern bool paxos_caught_up_in_time(px_usec deadline);
 
-/* The same for a caller that has seen this node to be a member.  It reads no catalog, so it needs no transaction. */
-extern bool paxos_member_caught_up_in_time(px_usec deadline);
+/*
+ * The same as paxos_wait_up_to_date(), for a caller that has seen this node to be a member.  It reads no catalog, so
+ * it needs no transaction.
+ */
+extern bool paxos_up_to_date_in_time(px_usec deadline);
 
 /*
  * The highest slot at which definitions have been changed here.  Above the applied watermark:

@@ -249,8 +249,9 @@ accepted(fuzz_bytes *b, px_node node)
 	m.sent_at = maybe(b, wild, 6, sent->sent_at);
 	if ((wild & 0x80) != 0)
 		m.refusal = fuzz_u8(b) % (PX_REFUSED_NOT_VOTING + 1);
-	m.lease_us = sent->lease_us;
-	m.lease_readable = sent->lease_readable;
+	m.leases_us = sent->leases.us;
+	m.wish = (px_lease_wish) (sent->sent_at % 3);
+	m.asked_at = sent->sent_at;
 	m.unused = node % 2 == 0;
 	ev.u.accepted = &m;
 	step(&ev);
@@ -427,7 +428,8 @@ configure(fuzz_bytes *b, px_config *config)
 	params.max_value_bytes = 1500;
 	params.intake_bytes = (how & 64) != 0 ? 700 : 8192;
 	params.lease_us = 500000;
-	params.lease_readable = (how & 128) != 0;
+	params.read_leases = (how & 128) != 0;
+	params.read_lease_us = 250000;
 	params.drift_ppm = 1000;
 }
 

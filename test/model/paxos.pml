@@ -42,7 +42,7 @@
  *	ELECTED		ballot 1 starts as a ready leader, with its no-op in slot 0
  *	FETCH		nodes fetch chosen entries from each other
  *	READS		reads through the read index
- *	LEASES		reads under the leader lease
+ *	LEASES		reads under read leases
  *	ALL_READS	also follow the reads that cannot be stale
  *	EARLY		a leader can let other nodes count the votes for a slot
  *
@@ -55,7 +55,8 @@ mtype = {
 	own_watermark, count_same_ballot, stream_position,
 	barrier, discard_config,
 	own_noop, confirm_later, answer_in_stream, leader_promised, asker_promised, no_late_sharing,
-	lease_rejects, lease_ends,
+	leader_waits, learner_waits, grant_marks, majority_confirms, successor_waits, promise_ends,
+	config_waits,
 	durable_vote, index_early, config_not_early
 };
 #ifndef WITHOUT
@@ -115,7 +116,7 @@ typedef Ballot
 	bool ready;
 	byte promises;				/* who has answered in this round */
 	byte last;					/* the highest slot that they have reported */
-	byte grants;				/* who has granted a lease that has not expired */
+	byte former;				/* holders of earlier ballots that it waits for */
 	byte accepted[SLOTS + 1];	/* who has acknowledged a slot above chosen */
 	Entry slot[SLOTS + 1]		/* its proposals, and above them the best reports */
 };
@@ -125,7 +126,6 @@ typedef Ballot
 #define CONFIRMING	1			/* the leader waits for a majority */
 #define IN_STREAM	2			/* the answer is in an Accept */
 #define IMMEDIATE	3			/* the answer is in the reply to the request */
-#define LEASED		4			/* it was answered under a lease */
 
 typedef Read
 {
@@ -137,6 +137,23 @@ typedef Read
 	byte must_see				/* for the property only */
 };
 
+/*
+ * A read lease.  Leases do not depend on each other, so one is enough: of the first ballot, for any
+ * node.  It is assumed to end for its holder before anybody else forgets it.  Its rules only delay
+ * steps, so a search need not go on after that.
+ */
+typedef Lease
+{
+	byte ballot;				/* 0: nobody has been named yet */
+	byte node;
+	byte remembered;			/* who has taken an Accept that names it */
+	bool granted;				/* the leader has sent the grant, and waits for the holder */
+	byte grant_mark;			/* the last proposed slot at that time */
+	bool held;					/* the holder's view */
+	byte mark
+};
+
+Lease lease;
 Acceptor acceptor[NODES];
 Ballot proposer[BALLOTS + 1];	/* by ballot */
 Read request;
@@ -169,7 +186,8 @@ mtype = {
 	value_recovered, fetched_entry_recovered, configuration_recovered, second_round,
 	gap, entry_overwritten, other_value_not_stored, deposed_leader_counts,
 	last_ballot_chooses_last_slot, new_voters_choose, follower_learns_first,
-	stale_index, read_on_leader, read_on_follower, immediate_answer, read_under_lease
+	stale_index, read_on_leader, read_on_follower, immediate_answer, read_under_lease,
+	successor_held_up
 };
 #ifdef COVERAGE
 hidden byte covered[256];
@@ -188,6 +206,9 @@ hidden byte covered[256];
 #define LOG(m, k)	acceptor[m].log[k]
 #define FROM(m, k)	proposer[LOG(m, k).ballot]
 
+/* Slot k of ballot x need not wait for the holder of a lease (§ 9.3).  px_lease_lets_choose() */
+#define NOTED(x, k)	(lease.ballot != x || !lease.granted || IN(lease.node, proposer[x].accepted[k]))
+
 /* Promela has no loops in expressions, so these macros spell out the four possible slots. */
 
 /* The voters of slot k, given that the slots before it are chosen. */
@@ -204,7 +225,9 @@ hidden byte covered[256];
  */
 #ifdef EARLY
 #define VOTES(m, k)	(FROM(m, k).accepted[k] | (RULE(durable_vote) -> 0 : NODE(FROM(m, k).node)))
-#define HEARD(m, k)	(k <= FROM(m, k).early && MAJORITY(VOTES(m, k), FROM(m, k).voters))
+#define HEARD(m, k) \
+	(k <= FROM(m, k).early && MAJORITY(VOTES(m, k), FROM(m, k).voters) && \
+	 (!RULE(learner_waits) || k <= lease.grant_mark || NOTED(LOG(m, k).ballot, k)))
 #else
 #define HEARD(m, k)	false
 #endif
@@ -325,7 +348,7 @@ active [BALLOTS] proctype leader()
 #ifdef EARLY
 	/* The same, for an origin that learns early (§ 4.1).  px_early_proposed() */
 	:: d_step {
-		B.role == PROPOSING && B.proposed < SLOTS && !B.noop ->
+		B.role == PROPOSING && B.proposed < SLOTS && !B.noop && (B.ready || !B.former) ->
 		propose(B.own_value);
 		B.noop = (B.ready -> 0 : B.proposed);
 		B.early = B.proposed
@@ -333,14 +356,17 @@ active [BALLOTS] proctype leader()
 #endif
 	/* A configuration, with nothing in flight and nothing after it (§ 7). */
 	:: d_step {
-		B.role == PROPOSING && B.proposed < SLOTS && B.ready && B.voters != NEW && B.chosen == B.proposed ->
+		B.role == PROPOSING && B.proposed < SLOTS && B.ready && B.voters != NEW && B.chosen == B.proposed &&
+		(lease.ballot != b || !RULE(config_waits)) ->
 		propose(B.own_value + CONFIG);
 		B.early = (RULE(config_not_early) -> 0 : B.proposed);
 		B.role = DRAINING
 	}
-	/* A majority has accepted the next slot (§ 4). */
+	/* A majority has accepted the next slot (§ 4), and no holder of a lease can miss it (§ 9.3). */
 	:: d_step {
-		ACTIVE && B.chosen < B.proposed && MAJORITY(COUNTED, B.voters) ->
+		ACTIVE && B.chosen < B.proposed && MAJORITY(COUNTED, B.voters) &&
+		(NOTED(b, B.chosen + 1) || !RULE(leader_waits)) &&
+		(!(B.former & B.voters) || acceptor[lease.node].promised >= b || !RULE(successor_waits)) ->
 		SAY("ballot %d counts slot %d as chosen\n", b, B.chosen + 1);
 		REACH(b == BALLOTS && B.chosen + 1 == SLOTS && !history[SLOTS], last_ballot_chooses_last_slot);
 		REACH(B.voters != OLD && !history[B.chosen + 1], new_voters_choose);
@@ -359,24 +385,14 @@ active [BALLOTS] proctype leader()
 
 /* ---- elections and recovery (§ 3) ---- */
 
-/*
- * Node n takes a Prepare of ballot b.  It has rejected it until its leases for other
- * nodes had expired, which their holders assume even earlier.  px_acceptor_prepare()
- */
+/* Node n takes a Prepare of ballot b, which ends its lease.  px_acceptor_prepare() */
 inline promise()
 {
 	if
 	:: b > A.promised ->
 		SAY("node %d promises ballot %d\n", n, b);
 		A.promised = b;
-		for (i : 1 .. BALLOTS) {
-			if
-			:: proposer[i].node != B.node && RULE(lease_rejects) ->
-				proposer[i].grants = proposer[i].grants & ~NODE(n)
-			:: else
-			fi
-		}
-		skip
+		lease.held = (lease.held && (lease.node != n || !RULE(promise_ends)))
 	:: else
 	fi
 }
@@ -429,6 +445,7 @@ inline merge_promise()
 		fi
 	}
 	B.promises = B.promises | NODE(n);
+	B.former = B.former | (IN(n, lease.remembered) && !B.ready -> NODE(lease.node) : 0);
 	if
 	:: MAJORITY(B.promises, B.voters) -> win_round()
 	:: else
@@ -446,8 +463,7 @@ inline stand(w)
 			members = (RULE(discard_config) -> members : proposer[j].voters);
 			proposer[j].role = ENDED;
 			proposer[j].noop = 0;
-			proposer[j].ready = (proposer[j].ready && !RULE(lease_ends));
-			proposer[j].grants = (RULE(lease_ends) -> 0 : proposer[j].grants);
+			proposer[j].ready = false;
 			end_round(j)
 		:: else
 		fi
@@ -531,6 +547,7 @@ active [BALLOTS * NODES] proctype prepare()
 inline acknowledge()
 {
 	SAY("node %d accepts slot %d in ballot %d\n", n, s, b);
+	lease.mark = (lease.ballot == b && lease.node == n && s > lease.mark -> s : lease.mark);
 	for (i : B.chosen + 1 .. s) {
 		B.accepted[i] = B.accepted[i] | (i == s || !RULE(stream_position) -> NODE(n) : 0)
 	}
@@ -668,22 +685,59 @@ active [BALLOTS * NODES] proctype read_index()
 #endif
 
 #ifdef LEASES
-active [BALLOTS * NODES] proctype lease()
+#define NAMED	(lease.ballot == b)
+#define HOLDER	(NAMED && lease.node == n)
+
+/* On the leader's own node, the published index is enough.  px_read_leased() */
+#define LEASED_INDEX	(B.node == n && B.ready && INDEX < lease.mark -> INDEX : lease.mark)
+
+/* The leader grants nothing while a configuration is on its way. */
+#define GRANTS	(B.ready && B.role == PROPOSING)
+
+active [BALLOTS * NODES] proctype read_lease()
 {
 	do
-	/* Node n takes an Accept, and the leader counts its grant.  grant_lease() */
+	/* Naming it as early as its configuration allows prevents nothing.  px_lease_name() */
 	:: d_step {
-		ACTIVE && SERVES && ADMITS && !IN(n, B.grants) ->
-		promise();
-		SAY("node %d grants ballot %d a lease\n", n, b);
-		B.grants = B.grants | NODE(n)
+		b == 1 && !lease.ballot && GRANTS && IN(n, B.voters) &&
+		(B.proposed == 0 || B.slot[B.proposed].value & CONFIG) ->
+		SAY("ballot %d names node %d\n", b, n);
+		lease.ballot = b;
+		lease.node = n
 	}
-	/* Under a lease the index needs no confirmation, whoever asks.  px_read_lease_until() */
+	/* remember_holders() */
 	:: d_step {
-		n == B.node && BEGINS && MAJORITY(B.grants, B.voters) ->
-		REACH(true, read_under_lease);
-		take_index(LEASED);
-		return_read()
+		NAMED && !lease.granted && ADMITS && !IN(n, lease.remembered) ->
+		promise();
+		SAY("node %d remembers the holder\n", n);
+		lease.remembered = lease.remembered | NODE(n)
+	}
+	/* px_lease_fill() */
+	:: d_step {
+		HOLDER && !lease.granted && GRANTS &&
+		(MAJORITY(lease.remembered, B.voters) || !RULE(majority_confirms)) ->
+		SAY("ballot %d grants the lease\n", b);
+		lease.granted = true;
+		lease.grant_mark = B.proposed
+	}
+	/* hold_read_lease() */
+	:: d_step {
+		HOLDER && lease.granted && !lease.held && ADMITS ->
+		promise();
+		SAY("node %d takes the lease\n", n);
+		lease.held = true;
+		lease.mark = (RULE(grant_marks) && lease.grant_mark > lease.mark -> lease.grant_mark : lease.mark)
+	}
+	/* A read changes nothing. */
+	:: d_step {
+		HOLDER && lease.held ->
+		REACH(n != B.node, read_under_lease);
+		REACH(proposer[BALLOTS].former, successor_held_up);
+		top = LAST_WRITE;
+		best = LEASED_INDEX;
+		SAY("the read returns the state at slot %d, and must see slot %d\n", best, top);
+		no_stale_read = (best >= top);
+		assert(no_stale_read)
 	}
 	od
 }

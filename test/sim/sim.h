@@ -100,206 +100,209 @@ typedef struct sim_blob
  * kills a server, from cov_prepare_written to cov_half_update.
  */
 
-#define SIM_COVERAGE(X)                                                          \
-	X(cov_promise_ballots, "promise with entries of several ballots")            \
-	X(cov_promise_chosen, "promise with an entry marked chosen")                 \
-	X(cov_recovered, "value proposed again in a higher ballot")                  \
-	X(cov_replaced, "accepted value replaced by another of a higher ballot")     \
-	X(cov_gap_filled, "gap filled by fetch")                                     \
-	X(cov_fetch_replaced, "fetched entry replaced a stale one")                  \
-	X(cov_snapshot, "snapshot loaded")                                           \
-	X(cov_truncated, "log truncated")                                            \
-	X(cov_duplicate, "duplicate origin batch skipped")                           \
-	X(cov_gap_skip, "origin batch skipped as a gap")                             \
-	X(cov_stale_incarnation, "origin batch of an older incarnation skipped")     \
-	X(cov_resend, "origin batches sent again")                                   \
-	X(cov_settled_never, "numbered command settled: never took effect")          \
-	X(cov_settled_unknown, "numbered command settled: outcome unknown")          \
-	X(cov_empty_batch, "empty first batch of an incarnation")                    \
-	X(cov_timeout_unknown, "session gave up: unknown")                           \
-	X(cov_timeout_never, "session gave up: never sent")                          \
-	X(cov_prevote_lease, "PreVote refused by a lease")                           \
-	X(cov_prevote_truncated, "PreVote refused by truncation")                    \
-	X(cov_refused_ballot, "Prepare refused by a higher promise")                 \
-	X(cov_refused_lease, "Prepare refused by a lease")                           \
-	X(cov_refused_restart, "Prepare refused after a restart")                    \
-	X(cov_accept_ballot, "Accept refused by a higher promise")                   \
-	X(cov_accept_stream, "Accept refused: not the open stream")                  \
-	X(cov_late_promise, "promise after leadership was won")                      \
-	X(cov_reopened, "stream opened again in one ballot")                         \
-	X(cov_paged, "promise that did not hold the whole log")                      \
-	X(cov_catching_up, "candidate caught up before its Prepare")                 \
-	X(cov_handover_sent, "hand-over sent")                                       \
-	X(cov_handover_used, "Prepare with a hand-over promised")                    \
-	X(cov_step_down, "step down by a higher ballot")                             \
-	X(cov_step_down_alone, "leader stepped down without a majority")             \
-	X(cov_reset_peer, "proposer cut a silent peer")                              \
-	X(cov_window_full, "window full")                                            \
-	X(cov_window_deep, "more than 32 slots in flight")                           \
-	X(cov_outbox_full, "no room for another own batch")                          \
-	X(cov_read_leader, "linearizable read at the leader")                        \
-	X(cov_read_follower, "linearizable read at a follower")                      \
-	X(cov_read_restarted, "read request repeated by a new proposer life")        \
-	X(cov_stream_closed, "leader's stream closed, lease ended early")            \
-	X(cov_stale_closed, "closing of a stream no longer open ignored")            \
-	X(cov_lease_readable, "readable lease granted")                              \
-	X(cov_crash_kept, "crash kept an unflushed transaction")                     \
-	X(cov_crash_lost, "crash lost an unflushed transaction")                     \
-	X(cov_crash_accept, "crash in the middle of an acceptor's flush")            \
-	X(cov_applied_fell, "crash took applied back")                               \
-	X(cov_answer_lost, "answer lost after the far side acted")                   \
-	X(cov_half_open, "message sent into a half-open connection")                 \
-	X(cov_leader_life_ended, "leading proposer process killed alone")            \
-	X(cov_note_in_flush, "acceptor changed by others during a flush")            \
-	X(cov_light_waits, "heartbeat that waited for a Prepare being made durable") \
-	X(cov_retimed, "timing settings changed within a life")                      \
-	X(cov_of_one, "cluster of one node")                                         \
-	X(cov_of_two, "cluster of two nodes")                                        \
-	X(cov_of_three, "cluster of three nodes")                                    \
-	X(cov_of_four, "cluster of four nodes")                                      \
-	X(cov_of_five, "cluster of five nodes")                                      \
-	X(cov_of_six, "cluster of six nodes")                                        \
-	X(cov_of_seven, "cluster of seven nodes")                                    \
-	X(cov_learner_member, "cluster with a non-voting learner")                   \
-	X(cov_all_crashed, "all servers crashed at once")                            \
-	X(cov_duel, "elections provoked on all nodes at once")                       \
-	X(cov_lease_read, "read index given under a lease")                          \
-	X(cov_lease_session, "session reads under a lease without asking")           \
-	X(cov_lease_stopped, "it does while the proposer stands still or is gone")   \
-	X(cov_restored, "older copy of a disk put back")                             \
-	X(cov_rolled_back, "disk rolled back, its sentinel with it")                 \
-	X(cov_cloned, "clone started beside its original")                           \
-	X(cov_clone_address, "clone started under the address of its original")      \
-	X(cov_unsafe, "server started with fsync off")                               \
-	X(cov_unsafe_lost, "server lost what it had not flushed, fsync being off")   \
-	X(cov_fenced_copy, "node fenced: its directory is a copy")                   \
-	X(cov_fenced_memory, "node fenced: others remember more")                    \
-	X(cov_fenced_foreign, "node fenced: by batches of its own in the log")       \
-	X(cov_fenced_unsafe, "node fenced: fsync is off")                            \
-	X(cov_doubt_kept, "node fenced: written down by a former start")             \
-	X(cov_not_voting, "Prepare refused: the node may not vote")                  \
-	X(cov_not_accepting, "Accept refused: the node may not vote")                \
-	X(cov_twin, "own address found to lead to another server")                   \
-	X(cov_twin_over, "own address leads home again")                             \
-	X(cov_life_over, "message of a life that is over refused")                   \
-	X(cov_older, "greeting of a former life turned away")                        \
-	X(cov_rejoined, "node that had forgotten came again as a new one")           \
-	X(cov_met, "asked a node known only by its greeting")                        \
-	X(cov_config_chosen, "configuration chosen")                                 \
-	X(cov_config_recovered, "configuration found by a new leader")               \
-	X(cov_config_lost, "configuration proposed and not chosen")                  \
-	X(cov_config_disjoint, "all voters replaced at once")                        \
-	X(cov_config_ahead, "configuration recorded before it was applied")          \
-	X(cov_config_unknown, "leader forgot one that its acceptor does not know")   \
-	X(cov_change_done, "change done")                                            \
-	X(cov_change_confirmed, "change confirmed by a later leader")                \
-	X(cov_change_busy, "change refused: another is in progress")                 \
-	X(cov_change_base, "change refused: built on another configuration")         \
-	X(cov_change_no_majority, "change refused: no majority could go on")         \
-	X(cov_change_behind, "change refused: its voters know too little")           \
-	X(cov_change_unknown, "change: outcome unknown")                             \
-	X(cov_change_unknown_done, "change: outcome unknown, and it was chosen")     \
-	X(cov_barrier_late, "promise from before the barrier came after it")         \
-	X(cov_leaving, "leader removed itself")                                      \
-	X(cov_leaving_recovered, "leader recovered a configuration without itself")  \
-	X(cov_leaving_over, "leader that removed itself handed over")                \
-	X(cov_joined, "new node loaded its snapshot")                                \
-	X(cov_snapshot_old, "new node refused a snapshot older than its number")     \
-	X(cov_promoted_empty, "node became a voter before it had a snapshot")        \
-	X(cov_probed, "others asked what they know, without a leader")               \
-	X(cov_removed_prevote, "PreVote of a removed node refused")                  \
-	X(cov_removed_prepare, "Prepare of a removed node refused")                  \
-	X(cov_removed_unknown, "Prepare of a node not heard of")                     \
-	X(cov_removed_told, "removed node told by a refusal")                        \
-	X(cov_removed_knows, "removed node knows the configuration")                 \
-	X(cov_removed_back, "removed node started, thinking it is a member")         \
-	X(cov_removed_batch, "origin batch of a removed node skipped")               \
-	X(cov_removed_never, "command of a removed node settled: never took effect") \
-	X(cov_struck, "leader struck while it changed the configuration")            \
-	X(cov_switched_off, "removed node switched off for good")                    \
-	X(cov_retried, "request sent again at another node or the same")             \
-	X(cov_replayed, "request id known: first result told again")                 \
-	X(cov_replay_told, "client told a first result by a later attempt")          \
-	X(cov_request_expired, "request id forgotten by log time")                   \
-	X(cov_request_crowded, "request id forgotten for want of room")              \
-	X(cov_request_again, "request executed again after it was forgotten")        \
-	X(cov_searched, "history found linearizable without the log")                \
-	X(cov_search_long, "history too long to search without the log")             \
-	X(cov_sets, "run with write sets")                                           \
-	X(cov_set_certified, "set certified")                                        \
-	X(cov_set_lost, "set lost: a row it changed was changed")                    \
-	X(cov_set_read, "set lost: a row it read was changed")                       \
-	X(cov_set_read_old, "set lost: what it read was too long ago")               \
-	X(cov_set_first, "set too old: the window begins")                           \
-	X(cov_set_too_old, "set too old: more slots than the window has")            \
-	X(cov_set_crowded, "set too old: more changes than the window has")          \
-	X(cov_set_again, "set certified when proposed again")                        \
-	X(cov_set_overtaken, "row changed since the snapshot, where it was")         \
-	X(cov_set_way, "transaction made way, not sent")                             \
-	X(cov_set_way_sent, "transaction made way, sent: it lost")                   \
-	X(cov_set_skew, "write skew among transactions that allow it")               \
-	X(cov_set_unknown_there, "set of unknown outcome is in force")               \
-	X(cov_turn_taken, "session committed its set in its turn")                   \
-	X(cov_turn_withdrawn, "turn taken back: the learner applied the set")        \
-	X(cov_window_ended, "window ended for want of sets")                         \
-	X(cov_window_read, "stored window read again")                               \
-	X(cov_defines, "run with definitions in transactions")                       \
-	X(cov_define_set, "set with definitions certified")                          \
-	X(cov_define_lost, "set with definitions lost")                              \
-	X(cov_define_log, "set with definitions applied by its own node's learner")  \
-	X(cov_define_alone, "definition of its own carried out")                     \
-	X(cov_define_overtaken, "definition of its own refused: another was first")  \
-	X(cov_define_write, "write refused: made for a former definition")           \
-	X(cov_define_stale, "definition stale before it was proposed")               \
-	X(cov_define_way, "transaction made way for a definition")                   \
-	X(cov_define_ended, "definers ended for a lock that cannot be found")        \
-	X(cov_held, "no effect: a transaction holds the table")                      \
-	X(cov_held_set, "set lost: a transaction of another node holds the table")   \
-	X(cov_held_met, "transaction refused a table that another holds")            \
-	X(cov_held_over, "table taken from a transaction whose node was silent")     \
-	X(cov_held_late, "late word of such a node refused")                         \
-	X(cov_held_given_up, "learner gave up the parts of a session that has gone") \
-	X(cov_define_away, "client that leaves its transaction open")                \
-	X(cov_promise_three, "promise with entries of three ballots or more")        \
-	X(cov_read_at_once, "read index answered without the proposer")              \
-	X(cov_read_void, "such an answer, void for a higher promise")                \
-	X(cov_early_stream, "slot learned early, from the leader's vote")            \
-	X(cov_early_vote, "slot learned early, from a vote that was sent directly")  \
-	X(cov_early_index, "read index that is not known to be chosen")              \
-	X(cov_gathered, "leader waits for more commands")                            \
-	X(cov_journaled, "Accept flushed to the journal, and the WAL was not")       \
-	X(cov_journal_replaced, "entry of the journal replaced in the table")        \
-	X(cov_journal_cut, "log cut where the journal is")                           \
-	X(cov_journal_idle, "idle journal moved to the table")                       \
-	X(cov_journal_torn, "crash tore a record of the journal")                    \
-	X(cov_journal_unanswered, "crash kept a record that was not answered")       \
-	X(cov_journal_read, "entries found in the journal at a start")               \
-	X(cov_journal_stale, "records of several runs found at a start")             \
-	X(cov_ahead, "slot carried out ahead, and committed")                        \
-	X(cov_ahead_given_up, "slot carried out ahead, and not chosen in time")      \
-	X(cov_ahead_other, "slot carried out ahead, and another value chosen")       \
-	X(cov_stands_back, "run with a member that others should lead instead of")   \
-	X(cov_witness, "run with a witness: no sessions, and no snapshots from it")  \
-	X(cov_stood_back, "it led, and handed over")                                 \
-	X(cov_all_stuck, "all learners but the witness's stuck at once")             \
-	X(cov_beyond, "clocks beyond the allowed drift")                             \
-	X(cov_tail, "message that took much longer than others")                     \
-	X(cov_not_answered, "backend ended between a flush and its answer")          \
-	X(cov_backend_stream, "backend that owned the open stream ended alone")      \
-	X(cov_flush_failed, "failed flush ended the server")                         \
-	X(cov_prepare_written, "crash: promise written, not flushed")                \
-	X(cov_prepare_flushed, "crash: promise durable, not answered")               \
-	X(cov_accept_written, "crash: values written, not flushed")                  \
-	X(cov_accept_flushed, "crash: values durable, not answered")                 \
-	X(cov_answered, "crash: just answered")                                      \
-	X(cov_fetch_flushed, "crash: fetched entries durable, not applied")          \
-	X(cov_snapshot_flushed, "crash: snapshot durable")                           \
-	X(cov_truncate_flushed, "crash: truncation durable")                         \
-	X(cov_config_flushed, "crash: configuration recorded, not answered")         \
-	X(cov_incarnation_flushed, "crash: incarnation durable, not used")           \
-	X(cov_applied, "crash: applied, nobody told")                                \
-	X(cov_delivered, "crash: results just handed out")                           \
-	X(cov_handed_over, "crash: hand-over just sent")                             \
+#define SIM_COVERAGE(X)                                                            \
+	X(cov_promise_ballots, "promise with entries of several ballots")              \
+	X(cov_promise_chosen, "promise with an entry marked chosen")                   \
+	X(cov_recovered, "value proposed again in a higher ballot")                    \
+	X(cov_replaced, "accepted value replaced by another of a higher ballot")       \
+	X(cov_gap_filled, "gap filled by fetch")                                       \
+	X(cov_fetch_replaced, "fetched entry replaced a stale one")                    \
+	X(cov_snapshot, "snapshot loaded")                                             \
+	X(cov_truncated, "log truncated")                                              \
+	X(cov_duplicate, "duplicate origin batch skipped")                             \
+	X(cov_gap_skip, "origin batch skipped as a gap")                               \
+	X(cov_stale_incarnation, "origin batch of an older incarnation skipped")       \
+	X(cov_resend, "origin batches sent again")                                     \
+	X(cov_settled_never, "numbered command settled: never took effect")            \
+	X(cov_settled_unknown, "numbered command settled: outcome unknown")            \
+	X(cov_empty_batch, "empty first batch of an incarnation")                      \
+	X(cov_timeout_unknown, "session gave up: unknown")                             \
+	X(cov_timeout_never, "session gave up: never sent")                            \
+	X(cov_prevote_lease, "PreVote refused by a lease")                             \
+	X(cov_prevote_truncated, "PreVote refused by truncation")                      \
+	X(cov_refused_ballot, "Prepare refused by a higher promise")                   \
+	X(cov_refused_lease, "Prepare refused by a lease")                             \
+	X(cov_refused_restart, "Prepare refused after a restart")                      \
+	X(cov_accept_ballot, "Accept refused by a higher promise")                     \
+	X(cov_accept_stream, "Accept refused: not the open stream")                    \
+	X(cov_late_promise, "promise after leadership was won")                        \
+	X(cov_reopened, "stream opened again in one ballot")                           \
+	X(cov_paged, "promise that did not hold the whole log")                        \
+	X(cov_catching_up, "candidate caught up before its Prepare")                   \
+	X(cov_handover_sent, "hand-over sent")                                         \
+	X(cov_handover_used, "Prepare with a hand-over promised")                      \
+	X(cov_step_down, "step down by a higher ballot")                               \
+	X(cov_step_down_alone, "leader stepped down without a majority")               \
+	X(cov_reset_peer, "proposer cut a silent peer")                                \
+	X(cov_window_full, "window full")                                              \
+	X(cov_window_deep, "more than 32 slots in flight")                             \
+	X(cov_outbox_full, "no room for another own batch")                            \
+	X(cov_read_leader, "linearizable read at the leader")                          \
+	X(cov_read_follower, "linearizable read at a follower")                        \
+	X(cov_read_restarted, "read request repeated by a new proposer life")          \
+	X(cov_stream_closed, "leader's stream closed, lease ended early")              \
+	X(cov_stale_closed, "closing of a stream no longer open ignored")              \
+	X(cov_lease_readable, "readable lease of 1.2 granted")                         \
+	X(cov_crash_kept, "crash kept an unflushed transaction")                       \
+	X(cov_crash_lost, "crash lost an unflushed transaction")                       \
+	X(cov_crash_accept, "crash in the middle of an acceptor's flush")              \
+	X(cov_applied_fell, "crash took applied back")                                 \
+	X(cov_answer_lost, "answer lost after the far side acted")                     \
+	X(cov_half_open, "message sent into a half-open connection")                   \
+	X(cov_leader_life_ended, "leading proposer process killed alone")              \
+	X(cov_note_in_flush, "acceptor changed by others during a flush")              \
+	X(cov_light_waits, "heartbeat that waited for a Prepare being made durable")   \
+	X(cov_retimed, "timing settings changed within a life")                        \
+	X(cov_of_one, "cluster of one node")                                           \
+	X(cov_of_two, "cluster of two nodes")                                          \
+	X(cov_of_three, "cluster of three nodes")                                      \
+	X(cov_of_four, "cluster of four nodes")                                        \
+	X(cov_of_five, "cluster of five nodes")                                        \
+	X(cov_of_six, "cluster of six nodes")                                          \
+	X(cov_of_seven, "cluster of seven nodes")                                      \
+	X(cov_learner_member, "cluster with a non-voting learner")                     \
+	X(cov_all_crashed, "all servers crashed at once")                              \
+	X(cov_duel, "elections provoked on all nodes at once")                         \
+	X(cov_lease_leader, "session of the leader reads under a lease")               \
+	X(cov_lease_follower, "session of a follower reads under a lease")             \
+	X(cov_lease_deposed, "it does while a higher ballot recovers or leads")        \
+	X(cov_lease_pending, "read whose mark is applied before its read index comes") \
+	X(cov_lease_recalled, "read lease recalled")                                   \
+	X(cov_lease_stopped, "leased read while the proposer stands still or is gone") \
+	X(cov_restored, "older copy of a disk put back")                               \
+	X(cov_rolled_back, "disk rolled back, its sentinel with it")                   \
+	X(cov_cloned, "clone started beside its original")                             \
+	X(cov_clone_address, "clone started under the address of its original")        \
+	X(cov_unsafe, "server started with fsync off")                                 \
+	X(cov_unsafe_lost, "server lost what it had not flushed, fsync being off")     \
+	X(cov_fenced_copy, "node fenced: its directory is a copy")                     \
+	X(cov_fenced_memory, "node fenced: others remember more")                      \
+	X(cov_fenced_foreign, "node fenced: by batches of its own in the log")         \
+	X(cov_fenced_unsafe, "node fenced: fsync is off")                              \
+	X(cov_doubt_kept, "node fenced: written down by a former start")               \
+	X(cov_not_voting, "Prepare refused: the node may not vote")                    \
+	X(cov_not_accepting, "Accept refused: the node may not vote")                  \
+	X(cov_twin, "own address found to lead to another server")                     \
+	X(cov_twin_over, "own address leads home again")                               \
+	X(cov_life_over, "message of a life that is over refused")                     \
+	X(cov_older, "greeting of a former life turned away")                          \
+	X(cov_rejoined, "node that had forgotten came again as a new one")             \
+	X(cov_met, "asked a node known only by its greeting")                          \
+	X(cov_config_chosen, "configuration chosen")                                   \
+	X(cov_config_recovered, "configuration found by a new leader")                 \
+	X(cov_config_lost, "configuration proposed and not chosen")                    \
+	X(cov_config_disjoint, "all voters replaced at once")                          \
+	X(cov_config_ahead, "configuration recorded before it was applied")            \
+	X(cov_config_unknown, "leader forgot one that its acceptor does not know")     \
+	X(cov_change_done, "change done")                                              \
+	X(cov_change_confirmed, "change confirmed by a later leader")                  \
+	X(cov_change_busy, "change refused: another is in progress")                   \
+	X(cov_change_base, "change refused: built on another configuration")           \
+	X(cov_change_no_majority, "change refused: no majority could go on")           \
+	X(cov_change_behind, "change refused: its voters know too little")             \
+	X(cov_change_unknown, "change: outcome unknown")                               \
+	X(cov_change_unknown_done, "change: outcome unknown, and it was chosen")       \
+	X(cov_barrier_late, "promise from before the barrier came after it")           \
+	X(cov_leaving, "leader removed itself")                                        \
+	X(cov_leaving_recovered, "leader recovered a configuration without itself")    \
+	X(cov_leaving_over, "leader that removed itself handed over")                  \
+	X(cov_joined, "new node loaded its snapshot")                                  \
+	X(cov_snapshot_old, "new node refused a snapshot older than its number")       \
+	X(cov_promoted_empty, "node became a voter before it had a snapshot")          \
+	X(cov_probed, "others asked what they know, without a leader")                 \
+	X(cov_removed_prevote, "PreVote of a removed node refused")                    \
+	X(cov_removed_prepare, "Prepare of a removed node refused")                    \
+	X(cov_removed_unknown, "Prepare of a node not heard of")                       \
+	X(cov_removed_told, "removed node told by a refusal")                          \
+	X(cov_removed_knows, "removed node knows the configuration")                   \
+	X(cov_removed_back, "removed node started, thinking it is a member")           \
+	X(cov_removed_batch, "origin batch of a removed node skipped")                 \
+	X(cov_removed_never, "command of a removed node settled: never took effect")   \
+	X(cov_struck, "leader struck while it changed the configuration")              \
+	X(cov_switched_off, "removed node switched off for good")                      \
+	X(cov_retried, "request sent again at another node or the same")               \
+	X(cov_replayed, "request id known: first result told again")                   \
+	X(cov_replay_told, "client told a first result by a later attempt")            \
+	X(cov_request_expired, "request id forgotten by log time")                     \
+	X(cov_request_crowded, "request id forgotten for want of room")                \
+	X(cov_request_again, "request executed again after it was forgotten")          \
+	X(cov_searched, "history found linearizable without the log")                  \
+	X(cov_search_long, "history too long to search without the log")               \
+	X(cov_sets, "run with write sets")                                             \
+	X(cov_set_certified, "set certified")                                          \
+	X(cov_set_lost, "set lost: a row it changed was changed")                      \
+	X(cov_set_read, "set lost: a row it read was changed")                         \
+	X(cov_set_read_old, "set lost: what it read was too long ago")                 \
+	X(cov_set_first, "set too old: the window begins")                             \
+	X(cov_set_too_old, "set too old: more slots than the window has")              \
+	X(cov_set_crowded, "set too old: more changes than the window has")            \
+	X(cov_set_again, "set certified when proposed again")                          \
+	X(cov_set_overtaken, "row changed since the snapshot, where it was")           \
+	X(cov_set_way, "transaction made way, not sent")                               \
+	X(cov_set_way_sent, "transaction made way, sent: it lost")                     \
+	X(cov_set_skew, "write skew among transactions that allow it")                 \
+	X(cov_set_unknown_there, "set of unknown outcome is in force")                 \
+	X(cov_turn_taken, "session committed its set in its turn")                     \
+	X(cov_turn_withdrawn, "turn taken back: the learner applied the set")          \
+	X(cov_window_ended, "window ended for want of sets")                           \
+	X(cov_window_read, "stored window read again")                                 \
+	X(cov_defines, "run with definitions in transactions")                         \
+	X(cov_define_set, "set with definitions certified")                            \
+	X(cov_define_lost, "set with definitions lost")                                \
+	X(cov_define_log, "set with definitions applied by its own node's learner")    \
+	X(cov_define_alone, "definition of its own carried out")                       \
+	X(cov_define_overtaken, "definition of its own refused: another was first")    \
+	X(cov_define_write, "write refused: made for a former definition")             \
+	X(cov_define_stale, "definition stale before it was proposed")                 \
+	X(cov_define_way, "transaction made way for a definition")                     \
+	X(cov_define_ended, "definers ended for a lock that cannot be found")          \
+	X(cov_held, "no effect: a transaction holds the table")                        \
+	X(cov_held_set, "set lost: a transaction of another node holds the table")     \
+	X(cov_held_met, "transaction refused a table that another holds")              \
+	X(cov_held_over, "table taken from a transaction whose node was silent")       \
+	X(cov_held_late, "late word of such a node refused")                           \
+	X(cov_held_given_up, "learner gave up the parts of a session that has gone")   \
+	X(cov_define_away, "client that leaves its transaction open")                  \
+	X(cov_promise_three, "promise with entries of three ballots or more")          \
+	X(cov_read_at_once, "read index answered without the proposer")                \
+	X(cov_read_void, "such an answer, void for a higher promise")                  \
+	X(cov_early_stream, "slot learned early, from the leader's vote")              \
+	X(cov_early_vote, "slot learned early, from a vote that was sent directly")    \
+	X(cov_early_index, "read index that is not known to be chosen")                \
+	X(cov_gathered, "leader waits for more commands")                              \
+	X(cov_journaled, "Accept flushed to the journal, and the WAL was not")         \
+	X(cov_journal_replaced, "entry of the journal replaced in the table")          \
+	X(cov_journal_cut, "log cut where the journal is")                             \
+	X(cov_journal_idle, "idle journal moved to the table")                         \
+	X(cov_journal_torn, "crash tore a record of the journal")                      \
+	X(cov_journal_unanswered, "crash kept a record that was not answered")         \
+	X(cov_journal_read, "entries found in the journal at a start")                 \
+	X(cov_journal_stale, "records of several runs found at a start")               \
+	X(cov_ahead, "slot carried out ahead, and committed")                          \
+	X(cov_ahead_given_up, "slot carried out ahead, and not chosen in time")        \
+	X(cov_ahead_other, "slot carried out ahead, and another value chosen")         \
+	X(cov_stands_back, "run with a member that others should lead instead of")     \
+	X(cov_witness, "run with a witness: no sessions, and no snapshots from it")    \
+	X(cov_stood_back, "it led, and handed over")                                   \
+	X(cov_all_stuck, "all learners but the witness's stuck at once")               \
+	X(cov_beyond, "clocks beyond the allowed drift")                               \
+	X(cov_tail, "message that took much longer than others")                       \
+	X(cov_not_answered, "backend ended between a flush and its answer")            \
+	X(cov_backend_stream, "backend that owned the open stream ended alone")        \
+	X(cov_flush_failed, "failed flush ended the server")                           \
+	X(cov_prepare_written, "crash: promise written, not flushed")                  \
+	X(cov_prepare_flushed, "crash: promise durable, not answered")                 \
+	X(cov_accept_written, "crash: values written, not flushed")                    \
+	X(cov_accept_flushed, "crash: values durable, not answered")                   \
+	X(cov_answered, "crash: just answered")                                        \
+	X(cov_fetch_flushed, "crash: fetched entries durable, not applied")            \
+	X(cov_snapshot_flushed, "crash: snapshot durable")                             \
+	X(cov_truncate_flushed, "crash: truncation durable")                           \
+	X(cov_config_flushed, "crash: configuration recorded, not answered")           \
+	X(cov_incarnation_flushed, "crash: incarnation durable, not used")             \
+	X(cov_applied, "crash: applied, nobody told")                                  \
+	X(cov_delivered, "crash: results just handed out")                             \
+	X(cov_handed_over, "crash: hand-over just sent")                               \
 	X(cov_half_update, "proposer killed between two actions of an update")
 
 typedef enum sim_coverage
@@ -685,6 +688,7 @@ typedef struct sim_session
 	uint16_t index;
 	uint64_t queued_at; /* order in the queue */
 	uint64_t read_seq;
+	px_slot leased_index; /* the read may also end when this is applied; 0: no */
 	px_slot read_index;
 	px_slot must_see; /* acknowledged when the read began */
 	bool finished;    /* did its part in the end phase */
@@ -815,9 +819,8 @@ typedef struct sim_node
 	px_ballot ballot;
 	px_node leader;
 	px_slot pub_chosen;
-	px_read_offer pub_offer; /* lives as long as pub_lease */
+	px_read_offer pub_offer; /* outlives the proposer, not the server */
 	bool compact;            /* its script has paxos.forward_batches() */
-	px_usec pub_lease;       /* by its own clock; outlives the proposer, not the server */
 	bool ready;
 	bool removed;
 
@@ -1137,13 +1140,14 @@ typedef struct sim_options
 	uint64_t seed;
 	int nodes; /* 0: as the seed says */
 	uint64_t steps;
-	int sessions; /* of one node, at most; 0: as the seed says */
-	bool plain;   /* without write sets */
-	bool rows;    /* write sets without definitions */
-	bool alike;   /* no member stands back */
-	bool early;   /* all members forward as version 1.0 does */
-	bool tables;  /* no member has a journal */
-	bool late;    /* no member learns early */
+	int sessions;  /* of one node, at most; 0: as the seed says */
+	bool plain;    /* without write sets */
+	bool rows;     /* write sets without definitions */
+	bool alike;    /* no member stands back */
+	bool early;    /* all members forward as version 1.0 does */
+	bool tables;   /* no member has a journal */
+	bool late;     /* no member learns early */
+	bool unleased; /* no member asks for a read lease */
 	bool no_fault[N_FAULTS];
 	bool no_ambient[N_AMBIENT];
 	uint8_t dropped[SIM_MAX_DROPS / 8]; /* occurrences, by index */
@@ -1168,8 +1172,13 @@ typedef struct sim_world
 	uint64_t max_steps;
 	sim_phase phase;
 	int n_nodes;
-	px_config config;                   /* formed with */
-	bool changing;                      /* it changes */
+	px_config config; /* formed with */
+	bool changing;    /* it changes */
+	bool read_leases;
+	px_usec wish_period_us;             /* how often nodes decide anew whether they want one */
+	px_slot known_chosen;               /* the last slot that any node has known to be chosen */
+	px_ballot newest_leader;            /* the highest ballot that has had a majority of promises */
+	bool readable;                      /* leaders ask for the leases of release 1.2 */
 	bool stale_leases;                  /* what is read under a lease may be old */
 	px_config configs[SIM_MAX_CONFIGS]; /* canonical; the first is 'config' */
 	int n_configs;
@@ -1364,6 +1373,12 @@ extern void journal_load(sim_node *n);
 extern bool journal_is_idle(sim_node *n);
 extern bool journal_proposed(sim_node *n, px_slot slot, px_entry *entry);
 
+/* sim_lease.c */
+extern void lease_setup(void);
+extern px_lease_wish lease_wish(const sim_node *n);
+extern bool lease_read(sim_node *n, sim_session *s);
+extern void lease_check(void);
+
 /* sim_ahead.c */
 extern void ahead_begin(sim_node *n);
 extern bool ahead_waits(sim_node *n, sim_blob **commits);
@@ -1491,7 +1506,6 @@ extern void check_applied(sim_node *n, px_slot slot, sim_blob *value, const sim_
 extern void check_tables(sim_node *n, const sim_tables *t);
 extern void check_prepare(sim_node *n, px_ballot ballot, px_node to);
 extern void check_leads(sim_node *n, px_ballot ballot);
-extern void check_lease(sim_node *n, const px_proposer_view *v);
 extern void check_promised(sim_node *n, const sim_msg *m);
 extern void note_lease(sim_node *n, const sim_msg *m);
 extern void check_promise(sim_node *n, const px_promise *r);
@@ -1557,6 +1571,7 @@ typedef struct sim_range
 	bool early;     /* the same */
 	bool tables;    /* the same */
 	bool late;      /* the same */
+	bool unleased;  /* the same */
 	uint64_t steps; /* the same */
 } sim_range;
 

@@ -421,6 +421,7 @@ check_durable(sim_node *n)
 void
 check_known(sim_node *n, px_slot from, px_slot to)
 {
+	W->known_chosen = px_max64(W->known_chosen, to);
 	for (px_slot s = from; s <= to; s++)
 	{
 		sim_canon *c = canon(s);
@@ -513,7 +514,7 @@ check_leads(sim_node *n, px_ballot ballot)
 }
 
 /*
- * What a leader may at most use of a readable lease, in world time after it was
+ * What a leader of release 1.2 may at most use of a readable lease, in world time after it was
  * granted: the drift taken off it (a twentieth) covers two clocks that are each
  * SIM_DRIFT_PPM off.
  */
@@ -529,7 +530,7 @@ usable(px_usec lease_us)
  * granted before is over: it had run out, was handed over, or is the holder's
  * own of a former ballot, which nobody uses any more (§ 3.3): who stands does not
  * lead, and neither a later ballot nor another life of the proposer counts
- * grants of this one, as check_lease() sees to.
+ * grants of this one.
  *
  * Leases are followed in the order in which the acceptor takes messages, not in
  * that of its answers.  Of two Prepares that waited for the lock the later may
@@ -606,26 +607,6 @@ check_answer(sim_node *n, const px_accepted *r)
 				"node %u answers that slot %llu is accepted in ballot %s, but it is not durable (§ 11.2)",
 				n->id, (unsigned long long) s, bal(r->ballot));
 	}
-}
-
-/*
- * The proposer would now answer reads without a round: then a majority of the
- * voters must have granted a lease, in this very ballot, that still stands.
- */
-void
-check_lease(sim_node *n, const px_proposer_view *v)
-{
-	const px_config *voters = config_at(v->config);
-	uint32_t good = 0;
-
-	if (!W->leases_hold || v->lease_until <= sim_clock(n))
-		return;
-	for (int i = 1; i <= W->n_nodes; i++)
-		if (W->nodes[i].lease_ballot == v->ballot && W->nodes[i].lease_until > W->now)
-			good |= 1u << i;
-	if (v->role != PX_LEADER || voters == NULL || !config_majority(voters, good))
-		sim_fail("node %u reads under a lease in ballot %s that no majority has granted (§ 9)",
-				 n->id, bal(v->ballot));
 }
 
 /* The shared acceptor changed from *before to what it is now. */

@@ -529,17 +529,10 @@ client_session(sim_node *n, sim_session *s)
 		s->began = W->step;
 		s->wish.key = (uint8_t) rnd_below(SIM_KEYS);
 		s->must_see = W->acknowledged;
-		if (n->pub_lease > sim_clock(n) && s - n->sessions < (W->n_sessions + 1) / 2)
-		{
-			/* half of the sessions; the others try the way by the proposer */
-			cover(cov_lease_session);
-			if (!n->proposer_up || n->proposer_until > W->now)
-				cover(cov_lease_stopped);
-			s->state = S_READ_APPLY;
-			s->read_index = n->pub_chosen;
-			client_reads_ready(n);
-		}
-		else
+		s->leased_index = 0;
+
+		/* half of the sessions; the others always ask for a read index */
+		if (s - n->sessions >= (W->n_sessions + 1) / 2 || !lease_read(n, s))
 			node_read(n);
 	}
 	else if (W->sets && W->phase == PHASE_CHAOS && chance(W->set_permille))
@@ -761,6 +754,13 @@ client_reads_ready(sim_node *n)
 	{
 		sim_session *s = &n->sessions[i];
 
+		if ((s->state == S_READ_WANTED || s->state == S_READ_SENT) && s->leased_index != 0 &&
+			n->visible.tables.applied >= s->leased_index)
+		{
+			cover(cov_lease_pending);
+			s->state = S_READ_APPLY;
+			s->read_index = s->leased_index;
+		}
 		if (s->state != S_READ_APPLY || n->visible.tables.applied < s->read_index)
 			continue;
 		if (n->visible.tables.applied < s->must_see && !W->stale_leases)

@@ -515,7 +515,7 @@ retime(sim_node *n)
 	{
 		cover(cov_retimed);
 		px_proposer_retime(n->proposer, n->params.heartbeat_us, n->params.election_timeout_us,
-						   n->params.lease_us, n->params.lease_readable, n->params.pipeline_depth);
+						   n->params.lease_us, n->params.pipeline_depth);
 		node_wake(n);
 	}
 }
@@ -1060,7 +1060,6 @@ void
 fault_setup(const sim_options *options)
 {
 	sim_style style;
-	bool readable;
 	int nodes = options->nodes;
 	int n_voters;
 	px_usec heartbeat;
@@ -1116,7 +1115,7 @@ fault_setup(const sim_options *options)
 	W->retention_us = rnd_log(200 * SIM_MS, 100 * SIM_SEC);
 	W->max_pad = (uint16_t) rnd_log(1, 400);
 	W->truncating = chance(600);
-	readable = chance(250);
+	W->readable = chance(250);
 	W->leases_hold = !chance(150);
 	if (!W->leases_hold)
 		cover(cov_beyond);
@@ -1145,7 +1144,6 @@ fault_setup(const sim_options *options)
 		if (W->weights[FAULT_restore] > 0 || W->weights[FAULT_roll_back] > 0)
 			W->weights[FAULT_backup] = sum * share / 400 + 1;
 	}
-	W->stale_leases = readable && !W->leases_hold;
 	if (style == STYLE_BEHIND)
 	{
 		W->n_sessions = (int) rnd_between(6, SIM_MAX_SESSIONS);
@@ -1192,7 +1190,6 @@ fault_setup(const sim_options *options)
 		p->max_value_bytes = max_value;
 		p->intake_bytes = (uint32_t) rnd_between(max_batch + PX_VALUE_HEADER_BYTES, 40 * max_batch);
 		p->lease_us = chance(800) ? W->election_us : rnd_between(heartbeat, W->election_us);
-		p->lease_readable = readable;
 		p->drift_ppm = 50000;
 		if (n->exists)
 			sim_at(rnd_below(50 * SIM_MS), E_START_SERVER, P_WORLD, n->place);
@@ -1201,6 +1198,7 @@ fault_setup(const sim_options *options)
 	compact_setup();
 	journal_setup();
 	early_setup();
+	lease_setup();
 	next_fault();
 	sim_at(W->chaos_ends, E_END, P_WORLD, 0);
 }

@@ -69,10 +69,11 @@ jobs_add(sim_plan *plan, uint64_t from, uint64_t to)
 	r->early = false;
 	r->tables = false;
 	r->late = false;
+	r->unleased = false;
 	plan->n_runs += to - from + 1;
 }
 
-/* Lines: seed [nodes [steps]] [sets [definitions]] [back] [compact] [journal] [votes] [# why] */
+/* Lines: seed [nodes [steps]] [sets [definitions]] [back] [compact] [journal] [votes] [leases] [# why] */
 void
 jobs_add_file(sim_plan *plan, const char *path)
 {
@@ -102,6 +103,7 @@ jobs_add_file(sim_plan *plan, const char *path)
 		plan->ranges[plan->n_ranges - 1].early = strstr(line, "compact") == NULL;
 		plan->ranges[plan->n_ranges - 1].tables = strstr(line, "journal") == NULL;
 		plan->ranges[plan->n_ranges - 1].late = strstr(line, "votes") == NULL;
+		plan->ranges[plan->n_ranges - 1].unleased = strstr(line, "leases") == NULL;
 	}
 	fclose(f);
 }
@@ -185,6 +187,7 @@ work(const sim_plan *plan, shared *sh, sums *sum)
 		o.early |= plan->ranges[k].early;
 		o.tables |= plan->ranges[k].tables;
 		o.late |= plan->ranges[k].late;
+		o.unleased |= plan->ranges[k].unleased;
 		if (plan->ranges[k].steps != 0)
 			o.steps = plan->ranges[k].steps;
 		sum->at = o.seed;

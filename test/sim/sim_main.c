@@ -3,7 +3,7 @@
  *	  Arguments, and one run from its beginning to its end.
  *
  *	sim --seed N [--trace] [--minimise]		and what is left out: --nodes, --steps,
- *											--sessions, --plain, --rows, --alike, --early, --tables, --late, --without, --drop, --only
+ *											--sessions, --plain, --rows, --alike, --early, --tables, --late, --unleased, --without, --drop, --only
  *	sim --seeds FROM..TO [--file FILE] [--jobs N] [--coverage] [--progress] [--stop]
  */
 #include "sim.h"
@@ -64,6 +64,7 @@ sim_run_once(const sim_options *o, bool trace, bool ring, sim_run *out)
 			}
 			else
 				node_dispatch(&e);
+			lease_check();
 			if (W->phase == PHASE_CHAOS && W->step >= W->max_steps)
 				fault_end();
 			if (W->phase == PHASE_END && fault_done())
@@ -126,6 +127,8 @@ sim_print_command(const sim_options *o, const char *what)
 		printf(" --tables");
 	if (o->late)
 		printf(" --late");
+	if (o->unleased)
+		printf(" --unleased");
 	for (int i = 0; i < N_FAULTS + N_AMBIENT; i++)
 		if (i < N_FAULTS ? o->no_fault[i] : o->no_ambient[i - N_FAULTS])
 		{
@@ -158,7 +161,7 @@ usage(void)
 		stderr,
 		"usage: sim --seed N | --seeds FROM..TO | --file FILE ...\n"
 		"           [--nodes 1..%d] [--steps N] [--sessions N] [--without KIND,...] [--drop|--only N,N-N,...]\n"
-		"           [--plain] [--rows] [--alike] [--early] [--tables] [--late]\n"
+		"           [--plain] [--rows] [--alike] [--early] [--tables] [--late] [--unleased]\n"
 		"           [--trace] [--minimise] [--coverage] [--progress] [--jobs N] [--stop]\n",
 		SIM_FORMED);
 	exit(2);
@@ -260,6 +263,8 @@ main(int argc, char **argv)
 			o.tables = true;
 		else if (strcmp(arg, "--late") == 0)
 			o.late = true;
+		else if (strcmp(arg, "--unleased") == 0)
+			o.unleased = true;
 		else if (value == NULL)
 			usage();
 		else

@@ -833,6 +833,9 @@ backend(sim_node *n, sim_conn *c)
 					refuse_to_vote(n, c, m);
 					break;
 				}
+				m->u.accept.wish = lease_wish(n);
+				if (m->u.accept.grant.recall && sim_clock(n) < n->acceptor.reads_until)
+					cover(cov_lease_recalled);
 				if (accept_lightly(n, c, m))
 					break;
 				if (n->acceptor.open && n->acceptor.owner == c->id &&
@@ -863,7 +866,7 @@ backend(sim_node *n, sim_conn *c)
 				if (!n->compact)
 					m->u.forward.back_in_us = 0;
 				else if (px_read_at_once(&n->pub_offer, amnesia_votes(n) ? n->acceptor.promised : 0,
-										 sim_clock(n), &m->u.forward, &answer->u.forward_reply))
+										 &m->u.forward, &answer->u.forward_reply))
 				{
 					cover(cov_read_at_once);
 					m->u.forward.read_seq = 0;
@@ -1007,7 +1010,6 @@ carry_out(sim_node *n, const px_action *a)
 			n->ballot = a->u.publish.ballot;
 			n->leader = a->u.publish.leader;
 			n->pub_chosen = a->u.publish.chosen;
-			n->pub_lease = a->u.publish.lease_until;
 			n->pub_offer = a->u.publish.offer;
 			n->ready = a->u.publish.ready;
 			if (n->removed && !a->u.publish.removed)
@@ -1017,6 +1019,8 @@ carry_out(sim_node *n, const px_action *a)
 			if (n->role >= PX_RECOVERING)
 			{
 				check_leads(n, n->ballot);
+				W->newest_leader = px_max64(W->newest_leader, n->ballot);
+				W->known_chosen = px_max64(W->known_chosen, n->pub_chosen);
 				if (n->pub_chosen > W->prefix)
 					sim_fail(
 						"node %u counts slot %llu chosen in ballot %llu.%u, which is not (§ 11.5)",
@@ -1041,6 +1045,7 @@ carry_out(sim_node *n, const px_action *a)
 		case PX_DO_SEND_ACCEPT:
 			m = net_msg(M_ACCEPT);
 			m->u.accept = a->u.accept;
+			m->u.accept.lease_readable = W->readable && m->u.accept.lease_us != 0;
 			m->n = a->u.accept.n_values;
 			m->blobs = sim_alloc(sizeof(sim_blob *) * (m->n + 1u));
 			m->bytes = sim_alloc(sizeof(px_bytes) * (m->n + 1u));
@@ -1171,7 +1176,6 @@ prop_event(sim_node *n, px_event *ev)
 	}
 	if (ev->kind == PX_EV_TRANSFER)
 		n->transferred = true;
-	check_lease(n, v2);
 	if ((fact = px_check_proposer(n->proposer)) != NULL)
 		sim_fail("node %u: proposer: %s", n->id, fact);
 	if ((fact = px_check_proposer_step(v1, v2)) != NULL)
@@ -1194,10 +1198,6 @@ prop_event(sim_node *n, px_event *ev)
 	}
 	schedule_tick(n, up.wake_at);
 
-	for (int i = 0; i < n_actions; i++)
-		if (up.actions[i].kind == PX_DO_READ_DONE && v2->role == PX_LEADER &&
-			ev->kind != PX_EV_ACCEPTED)
-			cover(cov_lease_read);
 	if (v2->leaving && !v1->leaving)
 		cover(v2->role == PX_LEADER ? cov_leaving : cov_leaving_recovered);
 	if (v1->leaving && v1->role == PX_LEADER && v2->role != PX_LEADER &&
@@ -1545,7 +1545,6 @@ proposer_ready(sim_node *n, uint64_t incarnation)
 	n->leader = 0;
 	n->ready = false;
 	n->pub_offer = (px_read_offer){0};
-	n->pub_lease = 0;
 	n->tick_gen = 0;
 	n->tick_at = 0;
 	n->idle_ticks = 0;
@@ -2016,7 +2015,6 @@ node_start_server(sim_node *n)
 	n->role = PX_FOLLOWER;
 	n->ready = false;
 	n->pub_offer = (px_read_offer){0};
-	n->pub_lease = 0;
 	n->learner_life = ++W->lives;
 	n->ahead.slot = n->ahead_tried = 0;
 	journal_load(n);
@@ -2057,7 +2055,6 @@ node_crash(sim_node *n, bool quiet)
 		cover(cov_crash_accept);
 	forget_proposer(n, true);
 	n->pub_offer = (px_read_offer){0};
-	n->pub_lease = 0; /* in shared memory, by a clock that may begin anew */
 	set_all_end(n);
 	n->up = false;
 	n->paused_until = 0;

@@ -8,7 +8,7 @@
 #   --brisk     short faults and short pauses: every kind within two minutes
 #   --loopback  not in namespaces, although we are root
 #   --witness   the last node is a witness, and each kind of fault happens to it first
-#   --replicated  in a replicated database: locks wait across nodes, and reads are linearizable
+#   --replicated  in a replicated database: locks wait across nodes, and reads are linearizable, under read leases
 #   --plan      print the schedule, and end
 #   --user      whom servers run as, if we are root
 #
@@ -159,6 +159,7 @@ END
 	note_(sprintf('service on every node after %.2f s', $recovered)) unless @wrong;
 	usleep(1_000_000);
 	$nemesis->supervise(PaxosCluster::now() - $run_began);
+	wrong('no node has read under a lease') if $o{replicated} && !grep { $_->sql('SELECT lease_reads FROM paxos.stats') } $cluster->alive;
 	wrong($_) for $work->stop;
 	wrong($_) for @{ $nemesis->{complaints} // [] };
 

@@ -201,7 +201,7 @@ is_plain(Kind kind)
 	return kind >= NOTE_PLAIN_UPSERT && kind <= ACCOUNT_PLAIN_WITHDRAW;
 }
 
-/* A plain SELECT, linearizable because of the barrier before it. */
+/* A plain SELECT, linearizable because of the barrier before it.  A replicated database needs none. */
 static bool
 wants_barrier(Kind kind)
 {
@@ -399,7 +399,10 @@ read_once(Client *c, PGconn **conn, int node, const Operation *o)
 
 	if (wants_barrier(o->kind))
 	{
-		r = ask(conn, "SELECT paxos_barrier()", 0, NULL);
+		r = ask(
+			conn,
+			"SELECT CASE current_setting('paxos.read_consistency') WHEN 'local' THEN paxos_barrier() END",
+			0, NULL);
 		told = judge(r, &why);
 		if (told == TOLD_OK)
 			snprintf(slot, sizeof(slot), "%s", PQgetvalue(r, 0, 0));

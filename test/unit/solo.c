@@ -14,6 +14,8 @@ static px_slot recorded[PX_MAX_MEMBERS + 1];
 static px_slot stuck[PX_MAX_MEMBERS + 1];
 static bool watched[PX_MAX_MEMBERS + 1];
 static bool unused[PX_MAX_MEMBERS + 1];
+static px_lease_wish wishes[PX_MAX_MEMBERS + 1];
+static px_leases listed[PX_MAX_MEMBERS + 1];
 
 solo *
 solo_new(int n_voters)
@@ -28,6 +30,8 @@ solo_new(int n_voters)
 	memset(stuck, 0, sizeof(stuck));
 	memset(watched, 0, sizeof(watched));
 	memset(unused, 0, sizeof(unused));
+	memset(wishes, 0, sizeof(wishes));
+	memset(listed, 0, sizeof(listed));
 	s->now = 1000000;
 	s->config.n_members = (uint8_t) n_voters;
 	for (int i = 0; i < n_voters; i++)
@@ -190,6 +194,7 @@ solo_promise(solo *s, px_node node, const px_entry *entries, int n, px_slot last
 	m.config = recorded[node];
 	m.chosen = asked->w;
 	m.last = last;
+	m.leases = listed[node];
 	m.n_entries = (uint16_t) n;
 	m.entries = entries;
 	if (node == s->params.self)
@@ -230,12 +235,13 @@ solo_accepted(solo *s, px_node node, px_slot next)
 	m.first = first_sent[node];
 	m.next = next;
 	m.sent_at = sent->sent_at;
-	m.lease_us = sent->lease_us;
-	m.lease_readable = sent->lease_readable;
+	m.leases_us = sent->leases.us;
 	m.applied = stuck[node] != 0 ? stuck[node] : sent->chosen;
 	m.config = recorded[node];
 	m.watched = watched[node];
 	m.unused = unused[node];
+	m.wish = wishes[node];
+	m.asked_at = s->now;
 	ev.u.accepted = &m;
 	solo_step(s, &ev);
 }
@@ -352,6 +358,18 @@ void
 solo_watched(px_node node, bool is)
 {
 	watched[node] = is;
+}
+
+void
+solo_wish(px_node node, px_lease_wish wish)
+{
+	wishes[node] = wish;
+}
+
+void
+solo_lists(px_node node, px_leases leases)
+{
+	listed[node] = leases;
 }
 
 void

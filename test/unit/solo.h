@@ -62,6 +62,10 @@ extern void solo_recorded(px_node node, px_slot config);
 extern void solo_watched(px_node node, bool is);
 /* ... and whether nobody uses the node. */
 extern void solo_unused(px_node node, bool is);
+/* ... and whether it asks for a read lease. */
+extern void solo_wish(px_node node, px_lease_wish wish);
+/* The read leases that its promises list. */
+extern void solo_lists(px_node node, px_leases leases);
 
 /* Every further answer says that it has applied no more than this; 0: all it knows chosen. */
 extern void solo_stuck(px_node node, px_slot applied);

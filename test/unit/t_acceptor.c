@@ -335,7 +335,6 @@ test_lease(void)
 	accept_on(B(5, 1), 2, 1, 0, 0, 12);
 	ok(todo.persist_state && a.longest_lease_us == 500 * MS,
 	   "a readable lease is durable before it is granted");
-	ok(accepted.lease_readable && accepted.lease_us == 500 * MS, "and answered as asked for");
 	px_acceptor_closed(&a, 12, now);
 	is(prevote(2, 9), PX_REFUSED_LEASE, "readable, it does not end with the connection");
 	is(prepare(B(7, 3), 1, 0), PX_REFUSED_LEASE, "for nobody");

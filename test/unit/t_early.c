@@ -20,7 +20,7 @@ all_answer(solo *s)
 }
 
 static solo *
-leader(int n_voters, px_usec near_us, bool lease)
+leader(int n_voters, px_usec near_us)
 {
 	solo *s = solo_new(n_voters);
 
@@ -28,7 +28,6 @@ leader(int n_voters, px_usec near_us, bool lease)
 	s->params.near_us = near_us;
 	s->params.thrifty = true;
 	s->params.tell_delay_us = 5000;
-	s->params.lease_readable = lease;
 	solo_start(s);
 	solo_lead(s);
 	for (int i = 0; i < n_voters; i++)
@@ -66,7 +65,7 @@ heartbeats(solo *s, int n, px_node first_far)
 static void
 three_voters(void)
 {
-	solo *s = leader(3, 0, false);
+	solo *s = leader(3, 0);
 
 	solo_forward(s, 3, 1, true, 1, 1);
 	is(sent_to(s, 3)->early.upto, 2, "a distant origin may learn its slot early");
@@ -89,7 +88,7 @@ three_voters(void)
 	ok(sent_to(s, 3)->n_values == 1 && sent_to(s, 3)->early.upto == 0, "nor is a configuration");
 	solo_free(s);
 
-	s = leader(3, 0, false);
+	s = leader(3, 0);
 	px_proposer_allow_early(s->p, false);
 	solo_forward(s, 3, 1, true, 1, 1);
 	is(sent_to(s, 3)->early.upto, 0, "nor anything while it is not allowed");
@@ -99,7 +98,7 @@ three_voters(void)
 static void
 five_voters(void)
 {
-	solo *s = leader(5, 0, false);
+	solo *s = leader(5, 0);
 
 	solo_forward(s, 4, 1, true, 1, 1);
 	ok(sent_to(s, 2)->early.vote_to == 1 << 3 && sent_to(s, 3)->early.vote_to == 1 << 3 &&
@@ -127,7 +126,7 @@ passes_vote_on(solo *s, uint64_t sequence)
 static void
 distance(void)
 {
-	solo *s = leader(3, NEAR_US, false);
+	solo *s = leader(3, NEAR_US);
 
 	heartbeats(s, 6, 0);
 	ok(!passes_vote_on(s, 1), "near members get no additional message");
@@ -155,7 +154,7 @@ ask_for_read(solo *s, px_node from)
 static void
 reads(void)
 {
-	solo *s = leader(3, 0, false);
+	solo *s = leader(3, 0);
 
 	solo_forward(s, 3, 1, true, 1, 1);
 	ok(s->up.actions[0].kind == PX_DO_PUBLISH && s->up.actions[0].u.publish.offer.index == 2,
@@ -167,19 +166,14 @@ reads(void)
 	   "so does an answer in the stream, which brings the vote that the reader needs");
 	solo_free(s);
 
-	s = leader(3, 0, true);
+	s = leader(3, 0);
 	solo_forward(s, 3, 1, true, 1, 1);
-	is(s->up.actions[0].u.publish.lease_until, 0, "sessions do not read below it under the lease");
-	ask_for_read(s, 2);
-	is(sent_to(s, 2)->read.index, 2, "nor do other nodes");
-	solo_accepted(s, 1, 3);
-	is(sent_to(s, 2)->early.leader_vote, 2, "which get the leader's vote as soon as it is there");
 	solo_event(s, PX_EV_READ, 0);
-	solo_tick(s, 1);
+	solo_accepted(s, 1, 3);
+	solo_accepted(s, 2, 2);
 	is(solo_count(s, PX_DO_READ_DONE, 0), 0, "the leader's sessions get no index that may be lost");
 	solo_accepted(s, 3, 3);
 	is(solo_must(s, PX_DO_READ_DONE, 0, 0)->u.read.index, 2, "they get it when it is chosen");
-	ok(s->up.actions[0].u.publish.lease_until > s->now, "and have the lease again");
 	solo_free(s);
 }
 

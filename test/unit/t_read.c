@@ -376,210 +376,6 @@ test_deposed(void)
 	solo_free(s);
 }
 
-/* A leader of n voters with leases of 500 ms, a tenth of which is taken off. */
-static solo *
-lease_leader(int n)
-{
-	solo *s = solo_new(n);
-
-	s->params.lease_readable = true;
-	s->params.drift_ppm = 100000;
-	s->local.promised = B(3, 2);
-	solo_start(s);
-	solo_lead(s);
-	return s;
-}
-
-/*
- * While a majority's leases hold, the read index is free; counted from the
- * *send* time, shortened by the drift bound, at the majority-th latest.
- */
-static void
-test_lease(void)
-{
-	solo *s = lease_leader(3);
-	px_usec sent;
-	px_slot next = s->view.proposed + 1;
-
-	s->now = s->view.lease_until;
-	solo_tick(s, 0);
-	sent = s->now;
-	is(solo_count(s, PX_DO_SEND_ACCEPT, 0), 2, "a heartbeat");
-	s->now += 20000;
-	solo_accepted(s, 1, next);
-	ok(s->view.lease_until <= s->now, "one grant of three is none");
-	solo_accepted(s, 2, next);
-	ok(s->view.lease_until > sent + 449000 && s->view.lease_until <= sent + 450000,
-	   "from the send time, without the drift");
-	ok(s->up.actions[0].kind == PX_DO_PUBLISH &&
-		   s->up.actions[0].u.publish.lease_until == s->view.lease_until &&
-		   s->up.actions[0].u.publish.chosen == s->view.chosen,
-	   "sessions are told, together with the watermark");
-
-	want_read(s);
-	ok(solo_count(s, PX_DO_READ_SENT, 0) == 1 && done(s) == NULL,
-	   "who waits when the request is made shares it");
-	ok(solo_count(s, PX_DO_SEND_ACCEPT, 0) == 0 && s->up.wake_at <= s->now, "no round is begun");
-	solo_tick(s, 10);
-	ok(done(s) != NULL && done(s)->u.read.index == s->view.chosen && done(s)->u.read.seq == 1,
-	   "it is answered a step later");
-	ask_from(s, 2, 1, 1);
-	ok(solo_count(s, PX_DO_SEND_ACCEPT, 2) == 1 &&
-		   solo_must(s, PX_DO_SEND_ACCEPT, 2, 0)->u.accept.read.seq == 1 &&
-		   solo_must(s, PX_DO_SEND_ACCEPT, 2, 0)->u.accept.read.index == s->view.chosen,
-	   "a follower's at once");
-	ok(solo_count(s, PX_DO_SEND_ACCEPT, 1) == 0, "and nobody else is bothered");
-
-	want_read(s);
-	s->now = s->view.lease_until - 1;
-	solo_tick(s, 0);
-	ok(done(s) != NULL, "up to the last microsecond");
-	want_read(s);
-	s->now = s->view.lease_until;
-	solo_tick(s, 0);
-	ok(done(s) == NULL, "and no longer, also for a request made before");
-	sent = sent_at(s, 1);
-	ok(sent != 0, "then it takes a round");
-	solo_accepted(s, 1, next);
-	ok(done(s) == NULL, "of one");
-	solo_accepted(s, 2, next);
-	ok(done(s) != NULL, "of a majority");
-	solo_free(s);
-
-	/* the longest counts, and a shorter one does not take it back */
-	s = lease_leader(3);
-	sent = s->view.lease_until;
-	px_proposer_retime(s->p, s->params.heartbeat_us, s->params.election_timeout_us, 60000, true, 8);
-	solo_tick(s, s->params.heartbeat_us + 1000);
-	solo_accepted(s, 1, next);
-	solo_accepted(s, 2, next);
-	is(s->view.lease_until, sent, "a grant counts by what its own message carried");
-	solo_free(s);
-
-	/* not readable: never */
-	s = solo_new(3);
-	solo_start(s);
-	solo_lead(s);
-	is(s->view.lease_until, 0, "a lease not granted as readable is not used");
-	solo_free(s);
-}
-
-/* "never uses one again in that ballot ⚠" */
-static void
-test_lease_withdrawn(void)
-{
-	solo *s = lease_leader(3);
-	px_slot next = s->view.proposed + 1;
-
-	solo_tick(s, s->params.heartbeat_us + 1000);
-	solo_accepted(s, 1, next);
-	solo_accepted(s, 2, next);
-	ok(s->view.lease_until > s->now, "leases hold");
-	solo_batch(s, "in flight");
-	want_read(s);
-	solo_event(s, PX_EV_TRANSFER, 2);
-	ok(s->view.role == PX_HANDING_OVER && done(s) == NULL, "a hand-over begins");
-	is(s->view.lease_until, 0, "and no lease is used any more");
-	ok(s->up.actions[0].kind == PX_DO_PUBLISH && s->up.actions[0].u.publish.lease_until == 0 &&
-		   solo_count(s, PX_DO_SEND_ACCEPT, 0) > 0,
-	   "sessions hear of it before an Accept withdraws it");
-	ask_from(s, 3, 1, 1);
-	solo_tick(s, 10);
-	ok(done(s) == NULL, "for nobody");
-	is(solo_count(s, PX_DO_SEND_ACCEPT, 3), 0, "nor for a follower");
-	s->local.promised = B(9, 2);
-	solo_local(s);
-	is(s->view.role, PX_FOLLOWER, "deposed");
-	solo_free(s);
-}
-
-/*
- * "the next ballot counts only its own grants": it is deposed, gets the
- * leadership back at once, while its former lease would stand, and now asks for
- * a shorter one, which is all that the acceptors grant.
- */
-static void
-test_lease_of_former_ballot(void)
-{
-	solo *s = lease_leader(3);
-	px_slot next = s->view.proposed + 1;
-	px_usec sent;
-
-	solo_tick(s, s->params.heartbeat_us + 1000);
-	solo_accepted(s, 1, next);
-	solo_accepted(s, 2, next);
-	ok(s->view.lease_until > s->now + 400000, "leases hold");
-	px_proposer_retime(s->p, s->params.heartbeat_us, s->params.election_timeout_us, 100000, true,
-					   s->params.pipeline_depth);
-	s->local.promised = B(9, 2);
-	solo_local(s);
-	is(s->view.role, PX_FOLLOWER, "deposed");
-	s->local.handover = B(9, 2);
-	solo_local(s);
-	is(s->view.role, PX_CANDIDATE, "leadership is handed back");
-	sent = s->now;
-	solo_promise(s, 1, NULL, 0, 0);
-	solo_promise(s, 2, NULL, 0, 0);
-	solo_accepted(s, 1, s->view.proposed + 1);
-	solo_accepted(s, 2, s->view.proposed + 1);
-	ok(s->view.role == PX_LEADER && s->view.lease_until > sent &&
-		   s->view.lease_until < sent + 100000,
-	   "what was granted in a former ballot does not count in the next");
-	solo_free(s);
-}
-
-/* Learners' grants do not count, and when a configuration is chosen its voters' do. */
-static void
-test_lease_and_configuration(void)
-{
-	solo *s = lease_leader(3);
-
-	solo_promise(s, 3, NULL, 0, 0);
-	solo_peer(s, 4, true);
-	solo_configure(s, 1, 0, false, "1 2 3 4l");
-	for (px_node n = 1; n <= 3; n++)
-		solo_accepted(s, n, 3);
-	for (px_node n = 1; n <= 4; n++)
-		solo_promise(s, n, NULL, 0, 2);
-	for (px_node n = 1; n <= 4; n++)
-	{
-		solo_recorded(n, 2);
-		solo_accepted(s, n, 3);
-	}
-	ok(s->view.change == PX_CHANGE_NONE && s->view.lease_until > s->now, "leases hold");
-
-	/* only the old voters have granted; the new set shares one node with them */
-	solo_peer(s, 5, true);
-	solo_configure(s, 2, 2, true, "1 5 6");
-	solo_accepted(s, 2, 4);
-	solo_accepted(s, 3, 4);
-	is(s->view.config, 3, "another set of voters");
-	ok(s->view.lease_until <= s->now, "the leases of the former ones do not count");
-	solo_free(s);
-
-	s = solo_new(4);
-	s->config.members[2].voter = false;
-	s->config.members[3].voter = false;
-	s->params.lease_readable = true;
-	s->params.drift_ppm = 100000;
-	solo_start(s);
-	solo_stand(s);
-	for (px_node n = 1; n <= 4; n++)
-		solo_promise(s, n, NULL, 0, 0);
-	for (px_node n = 1; n <= 4; n++)
-		solo_accepted(s, n, 2);
-	is(s->view.role, PX_LEADER, "two voters, two learners");
-	s->now = s->view.lease_until + 10;
-	solo_tick(s, 0);
-	solo_accepted(s, 1, 2);
-	solo_accepted(s, 3, 2);
-	solo_accepted(s, 4, 2);
-	ok(s->view.lease_until <= s->now, "learners' grants do not count");
-	solo_accepted(s, 2, 2);
-	ok(s->view.lease_until > s->now, "voters' do");
-	solo_free(s);
-}
-
 static px_read_offer
 offer_of(const solo *s)
 {
@@ -587,15 +383,14 @@ offer_of(const solo *s)
 }
 
 static bool
-at_once(const px_read_offer *offer, px_ballot promised, px_usec now, px_node from, px_slot chosen)
+at_once(const px_read_offer *offer, px_ballot promised, px_node from, px_slot chosen)
 {
 	px_forward m = {.from = from, .incarnation = 4, .read_seq = 9, .chosen = chosen};
 	px_forward_reply reply = {.leads = true};
-	bool answered = px_read_at_once(offer, promised, now, &m, &reply);
+	bool answered = px_read_at_once(offer, promised, &m, &reply);
 
 	ok(answered ? reply.read.incarnation == 4 && reply.read.seq == 9 &&
-					  reply.read.index == offer->index &&
-					  reply.unless_above == (now < offer->lease_until ? 0 : offer->ballot)
+					  reply.read.index == offer->index && reply.unless_above == offer->ballot
 				: reply.read.seq == 0,
 	   "the reply says what was answered");
 	return answered;
@@ -614,26 +409,26 @@ test_answer_at_once(void)
 	solo_promise(s, 1, NULL, 0, 0);
 	solo_promise(s, 3, NULL, 0, 0);
 	offer = offer_of(s);
-	ok(!at_once(&offer, s->view.ballot, s->now, 3, 99) && !at_once(&offer, 0, s->now, 3, 99),
+	ok(!at_once(&offer, s->view.ballot, 3, 99) && !at_once(&offer, 0, 3, 99),
 	   "a leader that is not ready offers nothing");
 	solo_accepted(s, 1, 2);
 	solo_accepted(s, 3, 2);
 	offer = offer_of(s);
-	ok(at_once(&offer, offer.ballot, s->now, 3, 1) && at_once(&offer, offer.ballot, s->now, 4, 1),
+	ok(at_once(&offer, offer.ballot, 3, 1) && at_once(&offer, offer.ballot, 4, 1),
 	   "each of two other voters makes a majority with the leader");
-	ok(!at_once(&offer, offer.ballot, s->now, 2, 1), "a learner does not");
-	ok(!at_once(&offer, B(9, 3), s->now, 4, 1), "nor a leader whose acceptor has promised another");
-	ok(!at_once(&offer, 0, s->now, 4, 1), "or may not vote");
-	ok(!at_once(&offer, offer.ballot, s->now, 3, 0), "who lacks slots gets them, the long way");
+	ok(!at_once(&offer, offer.ballot, 2, 1), "a learner does not");
+	ok(!at_once(&offer, B(9, 3), 4, 1), "nor a leader whose acceptor has promised another");
+	ok(!at_once(&offer, 0, 4, 1), "or may not vote");
+	ok(!at_once(&offer, offer.ballot, 3, 0), "who lacks slots gets them, the long way");
 	solo_event(s, PX_EV_TRANSFER, 3);
 	is(offer_of(s).ballot, 0, "a hand-over withdraws the offer");
 	solo_free(s);
 
-	s = lease_leader(5);
+	s = solo_new(5);
+	solo_start(s);
+	solo_lead(s);
 	offer = offer_of(s);
-	ok(at_once(&offer, offer.ballot, offer.lease_until - 1, 2, 1),
-	   "under a lease anybody is answered");
-	ok(!at_once(&offer, offer.ballot, offer.lease_until, 2, 1), "after it two of five are too few");
+	ok(!at_once(&offer, offer.ballot, 2, 1), "two of five are too few");
 	solo_free(s);
 }
 
@@ -671,7 +466,8 @@ test_take_at_once(void)
 	s->local.may_vote = false;
 	solo_local(s);
 	ok(!takes(s, 1, 2, B(1, 2), B(1, 2)), "who may not vote confirms nothing");
-	ok(takes(s, 1, 2, 0, B(2, 3)), "an answer under a lease needs no confirmation");
+	ok(takes(s, 1, 2, 0, B(2, 3)),
+	   "an answer under the lease of release 1.2 needs no confirmation");
 	solo_free(s);
 }
 
@@ -680,10 +476,6 @@ run_tests(void)
 {
 	test_answer_at_once();
 	test_take_at_once();
-	test_lease();
-	test_lease_withdrawn();
-	test_lease_of_former_ballot();
-	test_lease_and_configuration();
 	test_at_leader();
 	test_sharing();
 	test_not_ready();

@@ -26,8 +26,8 @@
 #define MAX_LAG 10000
 
 /* The settings that docs/settings.md marks "same on all nodes", unless sessions can set them. */
-#define SHARED_SETTINGS                                                   \
-	"{paxos.election_timeout,paxos.heartbeat_interval,paxos.lease_reads," \
+#define SHARED_SETTINGS                                 \
+	"{paxos.election_timeout,paxos.heartbeat_interval," \
 	"paxos.request_retention}"
 
 /* ---- one member ---- */

@@ -86,6 +86,13 @@ for ([ leader => $leader ], [ follower => $origin ], [ 'other follower' => $thir
 }
 takes($third, $read, 2, 'a linearizable read on a follower');
 
+# The holder sends its vote to the origin, which need not wait for the leader.
+set($third, 'paxos.lease_reads', 'on');
+takes($third, $read, 0, 'a read under a lease');
+my $holder = $third->session;
+takes($origin, sub { $holder->query($read); $write }, 3, 'a write on a follower beside that holder');
+set($third, 'paxos.lease_reads', 'off');
+
 # The check on the other members takes one round trip, and the log another.  The check can wait half a round
 # trip more for a member that has not learned of the previous table.
 my $tables = 0;
@@ -100,7 +107,6 @@ pass('without early learning, a write on a follower takes two round trips');
 set($leader, 'paxos.early_learning', 'on');
 
 # Answers take long to reach the leader, and its own messages no time.
-set($leader, 'paxos.lease_reads', 'on');
 $c->relay_command(join ' ', 'rules', map { $_->id . '>' . $leader->id . '=600,0' } $origin, $third);
 my $reader = $leader->session;
 $reader->query($read);
@@ -117,7 +123,7 @@ sub write_ahead_of_leader
 }
 
 my $v = write_ahead_of_leader();
-is($reader->query($read), $v, 'a read under the lease sees a write that only its origin knew to be chosen');
+is($reader->query($read), $v, 'a read on the leader sees a write that only its origin knew to be chosen');
 my $other_reader = $third->session;
 $v = write_ahead_of_leader();
 is($other_reader->query($read), $v, 'so does a read on the third node');

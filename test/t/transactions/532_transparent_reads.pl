@@ -130,7 +130,11 @@ while_lagging(
 	[ 'a new column, in a block', 'SELECT extra FROM altered; COMMIT', 7, 'BEGIN' ],
 	[ 'DDL does not end a reader that waits', 'SELECT * FROM altered', '1\|7' ]);
 
-# ---- how often it waits ----
+# ---- how often it waits without a read lease ----
+$follower->sql('ALTER SYSTEM SET paxos.lease_reads = off');
+$follower->reload;
+PaxosCluster::poll('leases are off', sub { $reader->query('SHOW paxos.lease_reads') eq 'off' });
+
 sub waits_of
 {
 	my ($sql) = @_;
