@@ -31,6 +31,7 @@
 #include "replicated/database.h"
 #include "roles/deparse.h"
 #include "tables/table.h"
+#include "writeset/propose.h"
 
 typedef enum ChangeKind
 {
@@ -112,6 +113,22 @@ paxos_large_object_dropping(Oid object)
 	paxos_large_object_forget(object);
 }
 
+/* Its step is added after the statement has run.  Rows that precede the step must have the former name. */
+void
+paxos_large_objects_before_rename(void)
+{
+	PaxosCapture *set = paxos_capture_current();
+	PaxosSetStep step = {0};
+	Size bytes;
+
+	for (int i = 0; set != NULL && i < set->n_tables; i++)
+	{
+		if (set->tables[i].table_id == PAXOS_LARGE_OBJECT_TABLE_ID &&
+			paxos_writeset_rows_so_far(set, &step.rows, &bytes))
+			paxos_capture_add_step(&step, bytes);
+	}
+}
+
 /* ---- converting ---- */
 
 bool
@@ -137,6 +154,20 @@ paxos_large_objects_convert(void)
 		paxos_large_object_enter(object);
 	}
 	CommandCounterIncrement();
+}
+
+void
+paxos_large_objects_report_local(void)
+{
+	Oid object = InvalidOid;
+	unsigned long n = 0;
+
+	while (paxos_large_objects_convertible() &&
+		   OidIsValid(object = paxos_large_object_next_local(object)))
+		n++;
+	if (n > 0)
+		ereport(NOTICE, (errmsg_plural("%lu large object would be converted",
+									   "%lu large objects would be converted", n, n)));
 }
 
 /* ---- describing ---- */

@@ -20,11 +20,17 @@ extern void paxos_large_object_altered(Oid object);
 /* It is about to be dropped. */
 extern void paxos_large_object_dropping(Oid object);
 
+/* A role is about to be renamed. */
+extern void paxos_large_objects_before_rename(void);
+
 /* Can this node replicate large objects, if its database is replicated anew? */
 extern bool paxos_large_objects_convertible(void);
 
 /* Makes all local objects of this node replicated.  Nobody reads or writes any until the transaction ends. */
 extern void paxos_large_objects_convert(void);
+
+/* For the dry run: a NOTICE says how many that would be. */
+extern void paxos_large_objects_report_local(void);
 
 /* Adds the rows of one captured change.  'send' is called whenever they fill a part, and must empty them. */
 extern void paxos_large_object_describe(const PaxosCaptureChange *captured, PaxosPartRows *rows,

@@ -140,6 +140,8 @@ paxos_large_object_utility(PaxosUtility *u)
 	List *objects;
 	ListCell *lc;
 
+	if (IsA(stmt, RenameStmt) && ((RenameStmt *) stmt)->renameType == OBJECT_ROLE)
+		paxos_large_objects_before_rename();
 	if ((objects_named(stmt) == NIL && roles_named(stmt) == NIL) || paxos_applying ||
 		IsBinaryUpgrade || XactReadOnly || !paxos_extension_here())
 	{

@@ -1,0 +1,11 @@
+-- 40-large-objects.sql
+--    Which large objects are replicated (src/large_objects/catalog.c).
+
+-- It is not dumped: restoring a large object into a replicated database enters it.
+CREATE TABLE paxos.large_object (
+    loid oid PRIMARY KEY
+) USING heap WITH (vacuum_truncate = off);
+REVOKE ALL ON paxos.large_object FROM PUBLIC;
+GRANT SELECT ON paxos.large_object TO PUBLIC;
+COMMENT ON TABLE paxos.large_object IS 'the large objects that are the same on all nodes';
+COMMENT ON COLUMN paxos.large_object.loid IS 'the OID of the large object';
