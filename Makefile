@@ -90,7 +90,7 @@ MONITORING := $(sort $(wildcard $(here)monitoring/*))
 # The program paxosctl, which is a client: none of its files is part of the extension.
 PAXOSCTL_DIR = src/bin/paxosctl
 PAXOSCTL = $(PAXOSCTL_DIR)/paxosctl
-PAXOSCTL_OBJS = $(patsubst $(here)%.c,%.o,$(sort $(wildcard $(here)$(PAXOSCTL_DIR)/*.c)))
+PAXOSCTL_OBJS = $(patsubst $(here)%.c,%.o,$(sort $(wildcard $(here)$(PAXOSCTL_DIR)/*.c $(here)$(PAXOSCTL_DIR)/*/*.c)))
 EXTRA_CLEAN += $(PAXOSCTL) $(PAXOSCTL_OBJS)
 
 # make installcheck, on a server that runs: the whole suite if the server has the settings of
@@ -143,8 +143,8 @@ install-examples:
 all: $(PAXOSCTL)
 $(PAXOSCTL): $(PAXOSCTL_OBJS)
 	$(CC) $(CFLAGS) $^ $(LDFLAGS) $(LDFLAGS_EX) $(libpq) -lssl -lcrypto -o $@
-$(PAXOSCTL_OBJS): $(wildcard $(srcdir)/$(PAXOSCTL_DIR)/*.h) $(srcdir)/paxos_ext.control src/built_for
-$(PAXOSCTL_OBJS): override CPPFLAGS += -DPAXOS_EXT_VERSION='"$(default_version)"'
+$(PAXOSCTL_OBJS): $(wildcard $(srcdir)/$(PAXOSCTL_DIR)/*.h $(srcdir)/$(PAXOSCTL_DIR)/*/*.h) $(srcdir)/paxos_ext.control src/built_for
+$(PAXOSCTL_OBJS): override CPPFLAGS += -iquote $(srcdir:%/=%)/$(PAXOSCTL_DIR) -DPAXOS_EXT_VERSION='"$(default_version)"'
 default_version := $(shell sed -n "s/^default_version = '\(.*\)'/\1/p" $(srcdir)/paxos_ext.control)
 
 # Each version of PostgreSQL has its own copy.  Debian's package links one into /usr/bin.

@@ -27,6 +27,7 @@
 #include "base/clusters.h"
 #include "base/compat.h"
 #include "drain/clients.h"
+#include "drain/joining.h"
 #include "drain/state.h"
 #include "guard/reserve.h"
 #include "net/connection.h"
@@ -90,6 +91,7 @@ may_watch(const char *user_name)
 void
 paxos_drain_admit(const Port *port)
 {
+	paxos_refuse_until_joined(port, STATUS_OK);
 	if (MyBackendType != B_BACKEND || paxos_cluster_find(port->database_name) < 0 ||
 		paxos_client_is_node())
 		return;

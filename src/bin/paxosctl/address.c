@@ -86,9 +86,8 @@ resolve(const char *host)
 	return host;
 }
 
-/* HOST, HOST:PORT, an IPv6 address, or [IPv6 address]:PORT. */
-static Address
-parse_address(const char *text, int default_port)
+Address
+parse_address(const char *text, int default_port, const char *hint)
 {
 	char *host = format("%s", text);
 	char *colon = strrchr(host, ':');
@@ -103,7 +102,7 @@ parse_address(const char *text, int default_port)
 	if (host[0] == '[' && ends_with(host, "]"))
 		host = format("%.*s", (int) strlen(host) - 2, host + 1);
 	if (*rest != '\0' || port < 1 || port > 65535 || !(is_host_name(host) || is_ip_address(host)))
-		fail(EXIT_USAGE, NULL, ADDRESS_HINT, "invalid address \"%s\"", text);
+		fail(EXIT_USAGE, NULL, hint, "invalid address \"%s\"", text);
 	return (Address){host, (int) port};
 }
 
@@ -117,11 +116,32 @@ chosen_address(int default_port)
 	{
 		if (gethostname(own_name, sizeof(own_name) - 1) != 0)
 			fail_system("could not get the host name");
-		return parse_address(resolve(own_name), default_port);
+		return parse_address(resolve(own_name), default_port, ADDRESS_HINT);
 	}
-	address = parse_address(options.address, default_port);
+	address = parse_address(options.address, default_port, ADDRESS_HINT);
 	(void) resolve(address.host);
 	return address;
+}
+
+const Address *
+addresses_in_variable(const char *variable)
+{
+	const char *value = getenv(variable);
+	char *rest = format("%s", value != NULL ? value : "");
+	const char *hint = format("%s is a list of host names, separated by commas.", variable);
+	Buffer array = {0};
+	Address address;
+
+	for (const char *item; (item = strsep(&rest, ", \t\n")) != NULL;)
+	{
+		if (item[0] == '\0')
+			continue;
+		address = parse_address(item, DEFAULT_PORT, hint);
+		append_bytes(&array, &address, sizeof(address));
+	}
+	address = (Address){0};
+	append_bytes(&array, &address, sizeof(address));
+	return (const Address *) array.data;
 }
 
 Address

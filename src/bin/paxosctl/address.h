@@ -20,8 +20,14 @@ typedef struct Address
 	int port;
 } Address;
 
+/* HOST, HOST:PORT, an IPv6 address, or [IPv6 address]:PORT.  Exits with the hint if it is none of these. */
+extern Address parse_address(const char *text, int default_port, const char *hint);
+
 /* Parses and resolves --address.  Its default is this machine's fully qualified name. */
 extern Address chosen_address(int default_port);
+
+/* Those in an environment variable, between commas or spaces.  The array ends with a host of NULL. */
+extern const Address *addresses_in_variable(const char *variable);
 
 extern Address address_of_conninfo(const char *conninfo);
 extern const char *address_text(Address address);

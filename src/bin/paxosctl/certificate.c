@@ -24,6 +24,8 @@
 
 #define SECONDS_PER_DAY 86400L
 #define AUTHORITY_LIFETIME (7300 * SECONDS_PER_DAY)
+#define AUTHORITY_ID_LENGTH 6
+#define SECRET_ITERATIONS 100000
 
 /* A member whose clock is behind must accept a new certificate too. */
 #define BACKDATING SECONDS_PER_DAY
@@ -174,21 +176,94 @@ store_authority(X509 *certificate, const char *key)
 	write_file(AUTHORITY_CERTIFICATE_FILE, certificate_pem(certificate));
 }
 
-void
-create_authority(void)
+/* The ids differ, so that a client can trust several clusters. */
+static void
+store_new_authority(EVP_PKEY *key, const unsigned char id[AUTHORITY_ID_LENGTH])
 {
-	EVP_PKEY *key = generate_key();
-	unsigned char id[6];
-	X509 *certificate;
+	X509 *certificate = begin_certificate(
+		format("paxos_ext authority %s", hex(id, AUTHORITY_ID_LENGTH)), key, AUTHORITY_LIFETIME);
 
-	/* The names differ, so that a client can trust several clusters. */
-	random_bytes(id, sizeof(id));
-	certificate = begin_certificate(format("paxos_ext authority %s", hex(id, sizeof(id))), key,
-									AUTHORITY_LIFETIME);
 	add_extension(certificate, certificate, NID_basic_constraints, "critical,CA:TRUE,pathlen:0");
 	add_extension(certificate, certificate, NID_key_usage, "critical,keyCertSign,cRLSign");
 	sign(certificate, certificate, key);
 	store_authority(certificate, key_pem(key));
+}
+
+void
+create_authority(void)
+{
+	unsigned char id[AUTHORITY_ID_LENGTH];
+
+	random_bytes(id, sizeof(id));
+	store_new_authority(generate_key(), id);
+}
+
+/* Every node must get the same key from a secret, in every release: nothing here can ever change. */
+EVP_PKEY *
+key_from_secret(const char *secret)
+{
+	static const unsigned char salt[] = "paxos_ext authority";
+
+	/* An ECPrivateKey of RFC 5915 in DER, before and after its 32 bytes.  The curve is P-256. */
+	static const unsigned char head[] = {0x30, 0x31, 0x02, 0x01, 0x01, 0x04, 0x20};
+	static const unsigned char tail[] = {0xa0, 0x0a, 0x06, 0x08, 0x2a, 0x86,
+										 0x48, 0xce, 0x3d, 0x03, 0x01, 0x07};
+	unsigned char number[32];
+	Buffer der = {0};
+	const unsigned char *next;
+	EVP_PKEY *key;
+
+	check(PKCS5_PBKDF2_HMAC(secret, (int) strlen(secret), salt, sizeof(salt) - 1, SECRET_ITERATIONS,
+							EVP_sha256(), sizeof(number), number),
+		  "derive a key");
+	number[0] &= 0x7f; /* below the order of the curve */
+	append_bytes(&der, head, sizeof(head));
+	append_bytes(&der, number, sizeof(number));
+	append_bytes(&der, tail, sizeof(tail));
+	next = (const unsigned char *) der.data;
+	key = d2i_PrivateKey(EVP_PKEY_EC, NULL, &next, (long) der.length);
+	check(key != NULL, "derive a key");
+	return key;
+}
+
+/* Certificates with the same key and name are one authority to whoever verifies a chain. */
+void
+create_authority_with_key(EVP_PKEY *key)
+{
+	unsigned char digest[SHA256_DIGEST_LENGTH];
+	unsigned char *public_key = NULL;
+	int length = i2d_PUBKEY(key, &public_key);
+
+	check(length > 0, "encode a key");
+	store_new_authority(key, SHA256(public_key, length, digest));
+	OPENSSL_free(public_key);
+}
+
+bool
+is_signed_with(X509 *certificate, EVP_PKEY *key)
+{
+	bool is_signed = certificate != NULL && X509_verify(certificate, key) == 1;
+
+	ERR_clear_error();
+	return is_signed;
+}
+
+static const char *
+alternative_name(const char *host)
+{
+	return format("%s:%s", is_ip_address(host) ? "IP" : "DNS", host);
+}
+
+/* The variable is read here, so that "renew" in a container keeps these names. */
+static const char *
+alternative_names(const char *host)
+{
+	Buffer names = {0};
+
+	append(&names, "%s", alternative_name(host));
+	for (const Address *a = addresses_in_variable("PAXOS_SERVICE_NAMES"); a->host != NULL; a++)
+		append_item(&names, ",", alternative_name(a->host));
+	return names.data;
 }
 
 /* The file includes the authority's certificate, which a joining server gets in the handshake. */
@@ -204,8 +279,7 @@ issue_node_certificate(const char *host)
 	add_extension(certificate, authority, NID_basic_constraints, "critical,CA:FALSE");
 	add_extension(certificate, authority, NID_key_usage, "critical,digitalSignature");
 	add_extension(certificate, authority, NID_ext_key_usage, "serverAuth,clientAuth");
-	add_extension(certificate, authority, NID_subject_alt_name,
-				  format("%s:%s", is_ip_address(host) ? "IP" : "DNS", host));
+	add_extension(certificate, authority, NID_subject_alt_name, alternative_names(host));
 	sign(certificate, authority, authority_key);
 	write_file(NODE_FILE, format("%s%s%s", certificate_pem(certificate), certificate_pem(authority),
 								 key_pem(key)));

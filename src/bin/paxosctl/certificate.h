@@ -20,6 +20,13 @@ extern void random_bytes(unsigned char *bytes, int length);
 /* Creates a new authority, in place of any other. */
 extern void create_authority(void);
 
+/* The same for nodes that share a secret, from which each derives the authority's key. */
+extern EVP_PKEY *key_from_secret(const char *secret);
+extern void create_authority_with_key(EVP_PKEY *key);
+
+/* False if the certificate is NULL. */
+extern bool is_signed_with(X509 *certificate, EVP_PKEY *key);
+
 /* Stores the authority of an existing cluster.  The key is in PEM format. */
 extern void store_authority(X509 *certificate, const char *key);
 

@@ -124,19 +124,25 @@ names_library(const char *item, const char *name)
 		   strchr(".\"", found[strlen(name)]) != NULL;
 }
 
+const char *
+libraries_with_extension(const char *libraries)
+{
+	libraries = trimmed(libraries);
+	if (any_item(libraries, names_library, "paxos_ext"))
+		return libraries;
+	return format("%s%spaxos_ext", libraries, libraries[0] != '\0' ? ", " : "");
+}
+
 static bool
 want_library(void)
 {
-	const char *libraries = trimmed(configured("shared_preload_libraries").value);
-
-	if (!any_item(libraries, names_library, "paxos_ext"))
-		libraries = format("%s%spaxos_ext", libraries, libraries[0] != '\0' ? ", " : "");
-	want_if_different("shared_preload_libraries", libraries);
+	want_if_different("shared_preload_libraries",
+					  libraries_with_extension(configured("shared_preload_libraries").value));
 	return !library_is_loaded();
 }
 
 /* paxos.database is a list, in which double quotes protect a name but cannot be escaped. */
-static const char *
+const char *
 database_setting(const char *database)
 {
 	bool needs_quotes =
@@ -356,11 +362,9 @@ plan_settings_file(void)
 	}
 }
 
-static void
-plan_hba_file(const char *database)
+const char *
+hba_file_for_members(const char *path, const char *database)
 {
-	static FileChange change;
-	const char *path = server_setting("hba_file");
 	const char *text = read_existing_file(path);
 	const char *begin = strstr(text, HBA_BEGIN);
 	const char *end = begin != NULL ? strstr(begin, HBA_END) : NULL;
@@ -371,10 +375,19 @@ plan_hba_file(const char *database)
 						 "local all " NODE_ROLE ",+" INVITED_ROLE " reject\n" HBA_END,
 			   quote_name(database), quote_name(database));
 
+	return end != NULL
+			   ? format("%.*s%s%s", (int) (begin - text), text, block, end + strlen(HBA_END))
+			   : format("%s%s", block, text);
+}
+
+static void
+plan_hba_file(const char *database)
+{
+	static FileChange change;
+	const char *path = server_setting("hba_file");
+
 	plan_file(
-		&change, path,
-		end != NULL ? format("%.*s%s%s", (int) (begin - text), text, block, end + strlen(HBA_END))
-					: format("%s%s", block, text),
+		&change, path, hba_file_for_members(path, database),
 		format("add lines to %s that accept members by certificate and invited servers by token",
 			   path));
 }

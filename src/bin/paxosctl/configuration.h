@@ -16,4 +16,9 @@ extern bool undo_configuration(void);
 /* Exits if the server would not start again because of an error in its configuration files. */
 extern void check_configuration_files(void);
 
+/* The values of shared_preload_libraries and paxos.database, and the text of pg_hba.conf, for a member. */
+extern const char *libraries_with_extension(const char *libraries);
+extern const char *database_setting(const char *database);
+extern const char *hba_file_for_members(const char *path, const char *database);
+
 #endif /* PAXOSCTL_CONFIGURATION_H */

@@ -21,6 +21,10 @@
 #define INIT_FILE OWN_DIRECTORY "/init"
 #define CLAIM_FILE OWN_DIRECTORY "/claim"
 
+/* Of "run".  The first exists while it initializes the volume.  The second names the cluster's database. */
+#define INITIALIZING_FILE "paxosctl.initializing"
+#define DATABASE_FILE OWN_DIRECTORY "/database"
+
 /* Returns NULL if the file does not exist. */
 extern char *read_file(const char *path);
 

@@ -14,6 +14,7 @@
 #include "cluster.h"
 #include "commands.h"
 #include "files.h"
+#include "join.h"
 #include "local_tables.h"
 #include "options.h"
 #include "plan.h"
@@ -296,11 +297,13 @@ plan_join(const char *state)
 		fail(EXIT_ERROR, NULL, "Choose another one with --name.",
 			 "a member is already named \"%s\"", options.name);
 
-	plan_add(redeem_step, NULL, "use the token at %s%s", address_text(sponsor.token.sponsor),
-			 p->new_authority
-				 ? format(", and store the cluster's certificate authority in %s/" OWN_DIRECTORY,
-						  server.data_directory)
-				 : "");
+	if (sponsor.invited)
+		plan_add(
+			redeem_step, NULL, "use the token at %s%s", address_text(sponsor.token.sponsor),
+			p->new_authority
+				? format(", and store the cluster's certificate authority in %s/" OWN_DIRECTORY,
+						 server.data_directory)
+				: "");
 	plan_preparation(p);
 	if (!added && !options.no_roles)
 		plan_role_copy(&sponsor);
@@ -312,7 +315,8 @@ plan_join(const char *state)
 	plan_add(wait_step, NULL, "wait until it has the cluster's data");
 	if (old_name != NULL)
 		plan_add(remove_step, NULL, "remove member \"%s\" (first, if it is down)", old_name);
-	plan_add(close_step, NULL, "drop the token's role on that member");
+	if (sponsor.invited)
+		plan_add(close_step, NULL, "drop the token's role on that member");
 }
 
 static void
@@ -331,6 +335,28 @@ report_membership(void)
 	if (voters % 2 == 0)
 		note("Add another server: %ld voters tolerate no more failures than %ld.", voters,
 			 voters - 1);
+}
+
+void
+join_without_token(Address member, const char *database, const char *state)
+{
+	const char *at_this_address;
+
+	sponsor.token = (Token){
+		.authority = fingerprint_of(read_authority()), .sponsor = member, .database = database};
+	sponsor.voter = true;
+	connect_as_node(&sponsor);
+
+	/* The plan checks that the address leads to this server before it removes that member. */
+	at_this_address = member_with_conninfo(&sponsor, node_conninfo(chosen_address(0), database));
+	if (at_this_address != NULL &&
+		!(is_in_cluster(state) &&
+		  equal(at_this_address,
+				query_value(server.conn, "SELECT node_id FROM paxos.status", NO_PARAMETERS))))
+		sponsor.replaces = (int) strtol(at_this_address, NULL, 10);
+	plan_join(state);
+	plan_run();
+	PQfinish(sponsor.conn);
 }
 
 void

@@ -69,6 +69,12 @@ static const Command commands[] = {
 	 "  paxosctl transfer             # to the most up-to-date member\n"},
 	{"renew", command_renew, NULL, "give this server a new key and certificate",
 	 "  paxosctl renew --valid-for 90d\n"},
+	{"run", command_run, "[-- ARGUMENT...]", "run a container's server, and form or join a cluster",
+	 "  PAXOS_PEERS=db1,db2,db3 PAXOS_SECRET_FILE=/run/secrets/cluster paxosctl run\n"
+	 "  paxosctl run -- -c max_connections=200      # arguments for postgres\n"},
+	{"probe", command_probe, "[CHECK]", "check a container: startup, liveness or readiness",
+	 "  paxosctl probe liveness\n"
+	 "  paxosctl probe                # readiness: this node can write\n"},
 };
 
 /* One of text, flag and duration is set. */
@@ -122,6 +128,8 @@ static const Option option_table[] = {
 	{"no-vote", NULL, "invite", "invite a non-voting member", .flag = &options.no_vote},
 	{"force", NULL, "remove restart leave", "even if a majority of the other voters is down",
 	 .flag = &options.force},
+	{"init-command", "PROGRAM", "run", "initializes an empty volume (default: initdb)",
+	 .text = &options.init_command},
 	{"watch", NULL, "status", "repeat every two seconds", .flag = &options.watch, .letter = 'w'},
 	{"dry-run", NULL,
 	 "init invite join restart drain undrain replace remove leave rejoin recover transfer renew",
@@ -174,7 +182,7 @@ print_help(const Command *command)
 		printf("paxosctl sets up and administers a paxos_ext cluster.\n\n"
 			   "Usage:\n  paxosctl COMMAND [OPTION]...\n\nCommands:\n");
 		for (int i = 0; i < lengthof(commands); i++)
-			printf("  %-19s %s\n", synopsis(&commands[i]), commands[i].summary);
+			printf("  %-20s %s\n", synopsis(&commands[i]), commands[i].summary);
 	}
 
 	printf("\nOptions:\n");
@@ -331,7 +339,9 @@ parse_command_line(int argc, char **argv)
 		if (given[i] != NULL && o->duration != NULL)
 			*o->duration = parse_duration(command, o, given[i]);
 	}
-	if (optind < argc || (options.argument != NULL && command->argument == NULL))
+	if (command->function == command_run)
+		options.server_arguments = argv + optind - (options.argument != NULL);
+	else if (optind < argc || (options.argument != NULL && command->argument == NULL))
 		usage_error(command, "too many arguments");
 	if (options.argument == NULL && command->argument != NULL && command->argument[0] != '[')
 		usage_error(command, "no member specified");

@@ -10,7 +10,8 @@
 /* Strings are NULL if the option was not given.  Durations are in seconds. */
 typedef struct Options
 {
-	const char *argument; /* a member, or the token */
+	const char *argument;    /* a member, or the token */
+	char **server_arguments; /* of "run"; the last is NULL */
 
 	const char *pgdata;
 	const char *cluster;
@@ -20,6 +21,7 @@ typedef struct Options
 	const char *database;
 
 	const char *address;
+	const char *init_command;
 	const char *listen;
 	const char *name;
 	const char *schema;

@@ -315,7 +315,7 @@ plan_preparation(const Preparation *p)
 	if (!has_database)
 		plan_add(database_step, p, "create database \"%s\" with %s", p->database,
 				 p->database_options);
-	if (plan_configuration(p->address, p->database))
+	if (!is_container() && plan_configuration(p->address, p->database))
 	{
 		check_library_loads();
 		plan_restart();

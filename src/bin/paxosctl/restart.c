@@ -239,6 +239,9 @@ plan_restart(void)
 	static Restart restart;
 	const char *unit = systemd_unit();
 
+	if (is_container())
+		fail(EXIT_ERROR, "It is run by \"paxosctl run\".",
+			 "Restart the container, which drains the node first.", "cannot restart the server");
 	if (!options.restart)
 	{
 		plan_add(ask_for_restart_step, NULL,

@@ -241,6 +241,14 @@ enter_data_directory(void)
 		server.data_directory = directory;
 }
 
+PGPing
+ping_server(const char *database)
+{
+	locate();
+	return PQping(format("%sdbname=%s connect_timeout=5 application_name=paxosctl",
+						 contents(&location), quote_conninfo(database)));
+}
+
 void
 open_server(const char *database)
 {
@@ -396,6 +404,13 @@ bool
 library_is_loaded(void)
 {
 	return server_setting("paxos.statement_timeout") != NULL;
+}
+
+bool
+is_container(void)
+{
+	return query_value(server.conn, "SELECT current_setting('" PEERS_SETTING "', true)",
+					   NO_PARAMETERS) != NULL;
 }
 
 const char *

@@ -39,6 +39,9 @@ extern const char *named_database(void);
 extern const char *only_cluster_database(void);
 extern _Noreturn void fail_no_cluster(void);
 
+/* Finds the server in the same way, and asks only whether it accepts connections. */
+extern PGPing ping_server(const char *database);
+
 extern bool started_by_root(void);
 
 /* Both replace the connection.  The first keeps it, and sets *error, if it fails. */
@@ -60,6 +63,10 @@ extern const char *server_program(const char *name);
 /* The current value of a setting; NULL if it is unknown. */
 extern const char *server_setting(const char *name);
 extern bool library_is_loaded(void);
+
+/* Has "run" started the server?  It passes a member's settings on the command line, and the list of peers in this one. */
+#define PEERS_SETTING "paxosctl.peers"
+extern bool is_container(void);
 
 /* The state in paxos.status, in the database of the connection. */
 extern const char *node_state(void);

@@ -63,6 +63,7 @@ my %known = (
 	sequence_next => { good => [ @head, 0, 1 ], fails => '00000|22003|22004|55000|0A000' },		# not at random: it waits for that slot
 	map({ $_ => { good => [ "'none'", "'x'" ], fails => '42501' } } qw(claim_any_invitation claim_invitation redeem_invitation)),
 	close_invitation => { good => [ "'none'" ], fails => '42501' },
+	health => { good => ["'5s'"], any => [qw(max_staleness)], fails => '00000' },
 	fetch => { good => [ @head, 1, 2, 1000 ] },
 	await_transactions => { good => [@head] },
 	caught_up => { good => [ @head, 1, 100 ] },
