@@ -172,7 +172,7 @@ my @parts = (
 	distance => sub {
 		$_->{cluster}->stop_all for splice @near;
 		my @far = variants(1, relay => 1);
-		my @links = map { my $from = $_; map { "$from>$_=" . $RTT_MS / 2 . ',0' } 1 .. 3 } 1 .. 3;
+		my @links = map { my $from = $_; map { "$from>$_=" . $RTT_MS / 2 . ',0' } grep { $_ != $from } 1 .. 3 } 1 .. 3;
 		$_->{cluster}->relay_command("rules @links") for @far[ 0, 1 ];
 		my $update = update_one_of('pgbench_accounts', 'aid', 'abalance', 100_000);
 		heading("A round trip of $RTT_MS ms between the nodes");

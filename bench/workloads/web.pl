@@ -1,16 +1,14 @@
 # What bench/web measures; see there.
 use strict;
 use warnings;
-use Bench qw(quantile);
-use List::Util qw(shuffle sum0 uniq);
+use List::Util qw(max shuffle sum0 uniq);
 use PaxosCluster;
 
 my $RTT_MS = $ENV{RTT_MS} // 20;
 my $TURNS = $ENV{TURNS} // 3;
 my $SECONDS = $ENV{SECONDS_EACH} // 3;
-my $ROWS = 100_000;
+my $ROWS = 20_000;
 my $OWN_ROWS = 4;
-my $WARM_UP = 4 * $OWN_ROWS;    # transactions before each turn
 my @KINDS = qw(SELECT INSERT UPDATE COMMIT);
 my @cases = @ARGV ? @ARGV : qw(ordered/new/linearizable ordered/own/linearizable interleaved/new/linearizable
   interleaved/own/linearizable interleaved/shared/linearizable interleaved/own/local);
@@ -55,6 +53,18 @@ print {$file} $transaction;
 close $file or die "$script: $!\n";
 
 my $c = PaxosCluster->new(nodes => 3, relay => 1, impatient => 1, conf => 'shared_buffers = 128MB');
+
+sub set_delay
+{
+	my ($ms) = @_;
+	my @links;
+	for my $from (1 .. 3) { push @links, map { "$from>$_=" . $ms / 2 . ',0' } grep { $_ != $from } 1 .. 3; }
+	$c->relay_command('rules ' . ($ms ? "@links" : ''));
+	return;
+}
+
+# First, because a node that answers later than it used to counts as slow.
+set_delay($RTT_MS);
 $c->node(1)->sql('SELECT paxos_replicate_database()');
 for my $mode (uniq map { m{^(\w+)} } @cases)
 {
@@ -64,23 +74,14 @@ for my $mode (uniq map { m{^(\w+)} } @cases)
 $c->await_equal;
 $_->sql('VACUUM ANALYZE') for $c->nodes;
 
-sub set_delay
-{
-	my ($ms) = @_;
-	my @links;
-	for my $from (1 .. 3) { push @links, map { "$from>$_=" . $ms / 2 . ',0' } 1 .. 3; }
-	$c->relay_command('rules ' . ($ms ? "@links" : ''));
-	return;
-}
-
 sub start_client
 {
-	my ($case, $node, @length) = @_;
+	my ($case, $node, $seconds) = @_;
 	my ($sequences, $rows, $reads) = split m{/}, $case;
 	my $own = 3 * $OWN_ROWS + ($node->id - 1) * $OWN_ROWS;
 	my ($first, $last) = @{ { new => [ 1, $ROWS ], own => [ $own + 1, $own + $OWN_ROWS ], shared => [ 1, 3 * $OWN_ROWS ] }->{$rows} };
 	local $ENV{PGOPTIONS} = "-c search_path=$sequences -c paxos.read_consistency=$reads";
-	open my $output, '-|', "$PaxosCluster::BINDIR/pgbench", qw(-n -r -M extended), @length, '-f', $script,
+	open my $output, '-|', "$PaxosCluster::BINDIR/pgbench", qw(-n -r -M extended -T), $seconds, '-f', $script,
 	  "-Dfirst=$first", "-Dlast=$last", "-Drows=$ROWS", $node->conninfo
 	  or die "pgbench: $!\n";
 	return $output;
@@ -102,39 +103,34 @@ sub finish_client
 # The same for each node.
 sub run_clients
 {
-	my ($case, @length) = @_;
-	my @running = map { start_client($case, $_, @length) } $c->nodes;
+	my ($case, $seconds) = @_;
+	my @running = map { start_client($case, $_, $seconds) } $c->nodes;
 	return map { finish_client($_) } @running;
 }
 
-my %turns;
-for (1 .. $TURNS)
+# For each case and each role of a node, the result of the median turn.
+sub measure
 {
-	for my $case (shuffle @cases)
+	my ($n_turns, $seconds) = @_;
+	my %turns;
+	for my $case (map { shuffle @cases } 1 .. $n_turns)
 	{
-		set_delay(0);
-		my @near = run_clients($case, '-t', 3 * $WARM_UP);
-		set_delay($RTT_MS);
-		run_clients($case, '-t', $WARM_UP);
-		my @far = run_clients($case, '-T', $SECONDS);
+		run_clients($case, $seconds);    # to warm up
+		my @results = run_clients($case, $seconds);
 		my $leader = $c->await_leader;
-		for my $i (0 .. 2)
-		{
-			my %trips = map { $_ => ($far[$i]{$_} - $near[$i]{$_}) / $RTT_MS } keys %{ $far[$i] };
-			push @{ $turns{$case}{ $c->node($i + 1) == $leader ? 'leader' : 'follower' } }, \%trips;
-		}
+		push @{ $turns{ $case . ($_ == $leader ? '/leader' : '/follower') } }, shift @results for $c->nodes;
 	}
+	return map { $_ => (sort { $a->{all} <=> $b->{all} } @{ $turns{$_} })[ @{ $turns{$_} } / 2 ] } keys %turns;
 }
+
+my %far = measure($TURNS, $SECONDS);
+set_delay(0);
+my %near = measure(1, 1);
 
 print "Round trips of $RTT_MS ms\n\n| sequences | rows | reads | at | transaction | selects | inserts | updates | commit |\n",
   "| --- | --- | --- | --- | ---: | ---: | ---: | ---: | ---: |\n";
-for my $case (@cases)
+for my $row (map { ("$_/leader", "$_/follower") } @cases)
 {
-	for my $at (qw(leader follower))
-	{
-		my @turns = @{ $turns{$case}{$at} };
-		my $median = quantile(0.5, map { $_->{all} } @turns);
-		my ($turn) = grep { $_->{all} == $median } @turns;
-		print '| ', join(' | ', split(m{/}, $case), $at, map { sprintf '%.1f', $turn->{$_} } 'all', @KINDS), " |\n";
-	}
+	my @trips = map { sprintf '%.1f', max(0, $far{$row}{$_} - $near{$row}{$_}) / $RTT_MS } 'all', @KINDS;
+	print '| ', join(' | ', split(m{/}, $row), @trips), " |\n";
 }

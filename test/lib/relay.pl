@@ -22,7 +22,7 @@ use strict;
 use warnings;
 use IO::Select;
 use IO::Socket::INET;
-use Socket qw(unpack_sockaddr_in);
+use Socket qw(unpack_sockaddr_in IPPROTO_TCP TCP_NODELAY);
 use Time::HiRes qw(clock_gettime CLOCK_MONOTONIC);
 
 $SIG{PIPE} = 'IGNORE';
@@ -210,6 +210,9 @@ while (1)
 			print $logf "connection of $from to $l->{number}" . ($t ? '' : ' refused') . "\n";
 			if (!$t) { close $c; next; }
 			$c->blocking(0);
+
+			# As PostgreSQL and libpq do.  Otherwise a message can wait 40 ms for the acknowledgment of the one before.
+			setsockopt $_, IPPROTO_TCP, TCP_NODELAY, 1 for $c, $t;
 			$pairs{ fileno $c } = { socket => $c, peer => $t, from => $from, to => $l->{number}, queue => [], held => 0 };
 			$pairs{ fileno $t } = { socket => $t, peer => $c, from => $l->{number}, to => $from, queue => [], held => 0 };
 			arrange($pairs{ fileno $_ }) for $c, $t;
