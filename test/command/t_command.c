@@ -488,8 +488,10 @@ test_commands(void)
 	c = set_command();
 	c.u.set.rows[0].row[2].op = PAXOS_VALUE_KEPT;
 	bytes = paxos_command_encode(&c, &len);
-	ok(paxos_command_decode(bytes, len, &back) && paxos_row_keeps_values(&back.u.set.rows[0]),
-	   "a row can keep a value");
+	ok(format_in_use < PAXOS_VERSION_1_3
+		   ? refuses(&c)
+		   : paxos_command_decode(bytes, len, &back) && paxos_row_keeps_values(&back.u.set.rows[0]),
+	   "from format 5 on, a row can keep a value");
 	c.u.set.rows[0].fate = PAXOS_FATE_DELETED;
 	ok(refuses(&c), "but not that of a deleted row");
 	c = set_command();
