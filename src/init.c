@@ -53,6 +53,7 @@
 #include "proposer/leader_priority.h"
 #include "proposer/member_version.h"
 #include "reads/read_consistency.h"
+#include "reads/read_lease.h"
 #include "replicated/history.h"
 #include "replicated/turn.h"
 #include "replicated/watermark.h"
@@ -100,6 +101,15 @@ static const struct config_enum_entry read_options[] = {
 	{"bounded", PAXOS_READ_BOUNDED, false},
 	{"linearizable", PAXOS_READ_LINEARIZABLE, false},
 	{NULL, 0, false}};
+
+static const struct config_enum_entry lease_options[] = {
+	{"off", PX_LEASE_NONE, false},      {"on", PX_LEASE_IF_NEAR, false},
+	{"always", PX_LEASE_ALWAYS, false}, {"false", PX_LEASE_NONE, true},
+	{"true", PX_LEASE_IF_NEAR, true},   {"f", PX_LEASE_NONE, true},
+	{"t", PX_LEASE_IF_NEAR, true},      {"no", PX_LEASE_NONE, true},
+	{"yes", PX_LEASE_IF_NEAR, true},    {"n", PX_LEASE_NONE, true},
+	{"y", PX_LEASE_IF_NEAR, true},      {"0", PX_LEASE_NONE, true},
+	{"1", PX_LEASE_IF_NEAR, true},      {NULL, 0, false}};
 
 static const struct config_enum_entry loss_options[] = {
 	{"disconnect", PAXOS_LOSS_DISCONNECT, false},
@@ -362,12 +372,12 @@ define_settings(void)
 							   "holds the lock.",
 							   "The value at COMMIT applies.", &paxos_fence, "", PGC_USERSET, 0,
 							   paxos_check_fence, paxos_assign_fence, NULL);
-	DefineCustomBoolVariable(
+	DefineCustomEnumVariable(
 		"paxos.lease_reads",
-		"Leaders ask for leases under which linearizable reads need no round trip.",
-		"Safe only if no clock runs a fifth faster than another.  After a leader has failed the "
-		"next one waits until its leases have expired.",
-		&paxos_lease_reads, false, PGC_SIGHUP, 0, NULL, NULL, NULL);
+		"Whether this node asks for read leases, under which linearizable reads need no message.",
+		"Safe only if no clock runs a fifth faster than another.  With \"always\", commits wait for "
+		"this node even if it is distant.",
+		&paxos_lease_reads, PX_LEASE_NONE, lease_options, PGC_SIGHUP, 0, NULL, NULL, NULL);
 	DefineCustomIntVariable(
 		"paxos.yield_timeout",
 		"Time after which a session that blocks replication is terminated instead of canceled.",

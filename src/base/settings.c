@@ -51,7 +51,6 @@ int paxos_local_writes = PAXOS_LOCAL_REFUSE;
 int paxos_compression = PAXOS_COMPRESSION_LZ4;
 bool paxos_notify = true;
 bool paxos_notify_always = false;
-bool paxos_lease_reads = false;
 bool paxos_transparent_reads = false;
 bool paxos_report_read_only = false;
 

@@ -56,7 +56,6 @@ extern int paxos_session_loss;         /* PaxosSessionLoss */
 extern int paxos_statement_timeout_ms; /* 5000; 0: wait for ever */
 extern bool paxos_notify;              /* on: NOTIFY is heard on all nodes */
 extern bool paxos_notify_always;       /* off; even if no consensus table is changed */
-extern bool paxos_lease_reads;         /* off; reads/read_lease.c */
 extern bool paxos_transparent_reads;   /* off; reads/transparent_read.c */
 extern bool paxos_report_read_only;    /* off; reads/read_only_report.c */
 extern int paxos_local_writes;         /* PaxosLocalWrites, writeset/capture.h */

@@ -25,6 +25,8 @@
 /* The lease is returned so long after the last interval with enough reads. */
 #define LINGER_US UINT64CONST(1000000)
 
+int paxos_lease_reads = PX_LEASE_NONE;
+
 static PaxosLeaseCover
 look(px_slot *mark)
 {
@@ -56,10 +58,10 @@ paxos_read_lease_use(px_slot *mark)
 {
 	PaxosLeaseCover cover;
 
-	if (!paxos_lease_reads || paxos_witness)
+	if (paxos_lease_reads == PX_LEASE_NONE || paxos_witness)
 		return PAXOS_LEASE_ABSENT;
-	if (pg_atomic_read_u32(&paxos_shared->lease_wish) != PX_LEASE_IF_NEAR)
-		pg_atomic_write_u32(&paxos_shared->lease_wish, PX_LEASE_IF_NEAR);
+	if (pg_atomic_read_u32(&paxos_shared->lease_wish) != (uint32) paxos_lease_reads)
+		pg_atomic_write_u32(&paxos_shared->lease_wish, paxos_lease_reads);
 	cover = look(mark);
 	pg_atomic_fetch_add_u64(cover == PAXOS_LEASE_COVERS ? &paxos_shared->n_lease_reads
 														: &paxos_shared->n_lease_misses,

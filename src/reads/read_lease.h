@@ -7,6 +7,9 @@
 
 #include "core/px_message.h"
 
+/* paxos.lease_reads, a px_lease_wish */
+extern int paxos_lease_reads;
+
 typedef enum PaxosLeaseCover
 {
 	PAXOS_LEASE_ABSENT,

@@ -167,6 +167,7 @@ my $before = counter($holder, 'lease_reads');
 $holder->query($read) for 1 .. 10;
 is(counter($holder, 'lease_reads'), $before, 'the setting turns them off');
 set_leases($newcomer, 'true', 'on');
+set_leases($newcomer, 'always');
 await_lease($holder);
 $first->sql('SELECT paxos_unreplicate_database()');
 is($first->sql('SHOW paxos.lease_reads'), 'off', 'the default ends with paxos_unreplicate_database()');

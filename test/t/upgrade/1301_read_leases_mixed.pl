@@ -63,7 +63,7 @@ like($reader->query($read), qr/57P03/, 'the lease of a leader of 1.2 outlasts it
 kill 'CONT', $proposer;
 
 lead($new[0]);
-set_leases($_, 'on') for @new;
+set_leases($_, 'always') for @new;
 $reader = $new[1]->session;
 my $until = PaxosCluster::now() + 1;
 my $leased = 0;
