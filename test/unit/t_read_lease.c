@@ -114,6 +114,14 @@ granting(void)
 	solo_accepted(s, 3, 2);
 	is(sent_to(s, 3).grant.us, 0, "what was confirmed before a name was dropped does not count");
 	solo_free(s);
+
+	s = leader();
+	(void) ask(s, PX_LEASE_IF_NEAR);
+	solo_peer(s, 3, true);
+	solo_promise(s, 3, NULL, 0, 0);
+	ok(sent_to(s, 3).ballot != 0 && sent_to(s, 3).grant.us == 0,
+	   "a request of an earlier stream is not granted");
+	solo_free(s);
 }
 
 static void
@@ -280,7 +288,6 @@ backlog(void)
 		solo_batch(s, text);
 	solo_peer(s, 3, true);
 	solo_promise(s, 3, NULL, 0, 0);
-	is(sent_to(s, 3).grant.us, 0, "a request of an earlier stream is not granted");
 	solo_accepted(s, 3, 2);
 	ok(sent_to(s, 3).n_values > 0 && sent_to(s, 3).grant.us == 0, "a grant overtakes no value");
 	ok(solo_must(s, PX_DO_SEND_ACCEPT, 3, 1)->u.accept.grant.us != 0, "it comes with the last");
