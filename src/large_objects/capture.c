@@ -113,20 +113,29 @@ paxos_large_object_dropping(Oid object)
 	paxos_large_object_forget(object);
 }
 
+bool
+paxos_large_objects_changed(void)
+{
+	const PaxosCapture *set = paxos_capture_current();
+
+	for (int i = 0; set != NULL && i < set->n_tables; i++)
+	{
+		if (set->tables[i].table_id == PAXOS_LARGE_OBJECT_TABLE_ID)
+			return set->tables[i].rows != 0;
+	}
+	return false;
+}
+
 /* Its step is added after the statement has run.  Rows that precede the step must have the former name. */
 void
 paxos_large_objects_before_rename(void)
 {
-	PaxosCapture *set = paxos_capture_current();
 	PaxosSetStep step = {0};
 	Size bytes;
 
-	for (int i = 0; set != NULL && i < set->n_tables; i++)
-	{
-		if (set->tables[i].table_id == PAXOS_LARGE_OBJECT_TABLE_ID &&
-			paxos_writeset_rows_so_far(set, &step.rows, &bytes))
-			paxos_capture_add_step(&step, bytes);
-	}
+	if (paxos_large_objects_changed() &&
+		paxos_writeset_rows_so_far(paxos_capture_current(), &step.rows, &bytes))
+		paxos_capture_add_step(&step, bytes);
 }
 
 /* ---- converting ---- */

@@ -20,6 +20,9 @@ extern void paxos_large_object_altered(Oid object);
 /* It is about to be dropped. */
 extern void paxos_large_object_dropping(Oid object);
 
+/* Has the transaction changed a replicated one? */
+extern bool paxos_large_objects_changed(void);
+
 /* A role is about to be renamed. */
 extern void paxos_large_objects_before_rename(void);
 

@@ -13,6 +13,7 @@
 #include "utils/memutils.h"
 
 #include "base/compat.h"
+#include "base/error.h"
 #include "large_objects/apply.h"
 #include "large_objects/rows.h"
 #include "large_objects/snapshot.h"

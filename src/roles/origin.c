@@ -43,6 +43,7 @@
 #include "ddl/origin/members.h"
 #include "ddl/origin/propagate.h"
 #include "ddl/origin/transaction.h"
+#include "large_objects/capture.h"
 #include "roles/catalog_read.h"
 #include "roles/deparse.h"
 #include "roles/origin.h"
@@ -279,7 +280,7 @@ ask_for_users(const char *name)
 		"name it in ALTER ROLE there.");
 }
 
-/* Earlier DDL of the transaction may remove dependencies in this database, which they still see. */
+/* Earlier statements of the transaction may remove dependencies in this database, which they still see. */
 static void
 ask_for_dependents(const char *name)
 {
@@ -290,7 +291,7 @@ ask_for_dependents(const char *name)
 				 "depend on it', rolname) FROM pg_roles r JOIN pg_shdepend ON refobjid = r.oid"
 				 " WHERE rolname = $4::name AND refclassid = 'pg_authid'::regclass"
 				 " AND classid <> 'pg_auth_members'::regclass %s LIMIT 1",
-				 set == NULL || set->n_steps == 0
+				 set == NULL || (set->n_steps == 0 && !paxos_large_objects_changed())
 					 ? ""
 					 : "AND dbid IN (SELECT oid FROM pg_database WHERE datname <> "
 					   "current_database())"),

@@ -17,7 +17,7 @@ decide closed => qw(
   paxos_alter_member paxos_create_cluster paxos_demote_member paxos_fail_command paxos_leave_cluster
   paxos_promote_member paxos_rebuild_text paxos_recover_from_majority_loss paxos_rejoin
   paxos_conversion_obstacles paxos_detach_database paxos_replicate_database paxos_replicate_new_objects paxos_unreplicate_database
-  paxos_resync paxos_table_definition paxos_transfer_leadership paxos_truncate_log paxos_trust_node paxos_verify
+  paxos_resync paxos_table_definition paxos_transfer_leadership paxos_truncate_log paxos_trust_node paxos_verify paxos_amcheck
   backstop backstop_install capture log_entries policies_of table_handler table_place table_rest table_statement);
 
 # The same, and for members of paxos_peer.
@@ -27,7 +27,7 @@ decide peers => qw(
   configure create_extension deliver_messages describe_roles fetch form_begin form_contents form_identity form_lock form_probe form_reach
   form_record form_unlock forward forward_batches greet hand_over introduce is_instance join_record pre_vote
   prepare readmit sequence_next snapshot_objects snapshot_open snapshot_parts snapshot_read transfer try_statement verified
-  await_lockers build_index verify_prepare verify_read);
+  await_lockers build_index check_storage verify_prepare verify_read);
 
 # Anybody may call these, but with these arguments they need a privilege on something else.
 my %guarded = (
@@ -95,7 +95,7 @@ decide hidden => qw(
   notification ordered_sequence recorded replicated replicated_database request sequence_range
   session sessions set_part subscription verification window zone_files);
 decide readable => qw(
-  activity alarms changes_kept cluster conversion_progress latencies lock_waits members object objects parallel_apply replicated_role snapshot_progress stats status tables
+  activity alarms changes_kept cluster conversion_progress large_object latencies lock_waits members object objects parallel_apply replicated_role snapshot_progress stats status tables
   unportable_definitions);
 decide empty => qw(subscriptions);
 
