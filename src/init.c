@@ -47,6 +47,9 @@
 #include "leases/fence.h"
 #include "leases/lease_table.h"
 #include "leases/lock_wait.h"
+#include "logical/decoding.h"
+#include "logical/extra_rows.h"
+#include "logical/subscriber.h"
 #include "notify/capture.h"
 #include "parallel_apply/origin.h"
 #include "parallel_apply/state.h"
@@ -160,6 +163,7 @@ shmem_request(void)
 		RequestAddinShmemSpace(paxos_history_shmem_size());
 		RequestAddinShmemSpace(paxos_jobs_shmem_size());
 		RequestAddinShmemSpace(paxos_mailbox_shmem_size());
+		RequestAddinShmemSpace(paxos_decoding_shmem_size());
 		RequestAddinShmemSpace(paxos_fitness_shmem_size());
 		RequestAddinShmemSpace(paxos_drain_state_shmem_size());
 		RequestAddinShmemSpace(paxos_drain_clients_shmem_size());
@@ -195,6 +199,7 @@ attach(void)
 	paxos_history_shmem_init();
 	paxos_jobs_shmem_init();
 	paxos_mailbox_shmem_init();
+	paxos_decoding_shmem_init();
 	paxos_fitness_shmem_init();
 	paxos_drain_state_shmem_init();
 	paxos_drain_clients_shmem_init();
@@ -539,6 +544,9 @@ _PG_init(void)
 	paxos_jobs_install();
 	paxos_snapshot_log_install();
 	paxos_notified_install();
+	paxos_decoding_install();
+	paxos_extra_rows_install();
+	paxos_subscriber_install();
 	paxos_lock_manager_install();
 	paxos_vote_install();
 	paxos_member_versions_install();

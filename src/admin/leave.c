@@ -58,6 +58,8 @@
 #include "ddl/deparse/query.h"
 #include "large_objects/apply.h"
 #include "large_objects/catalog.h"
+#include "logical/progress.h"
+#include "logical/subscribed.h"
 #include "net/connection.h"
 #include "privileges/acl.h"
 #include "replicated/database.h"
@@ -184,6 +186,7 @@ drop_replicated(Purpose purpose)
 
 	foreach (lc, lock_tables())
 		paxos_drop_temporary_users(lfirst_oid(lc));
+	paxos_subscribed_disable();
 	paxos_matviews_to_tables();
 	paxos_objects_leave(true);
 	paxos_owned_by_release_all();
@@ -287,6 +290,7 @@ clear_tables(Purpose purpose)
 	paxos_own_table_clear("session");
 	paxos_own_table_clear("lock");
 	paxos_own_table_clear("subscription");
+	paxos_own_table_clear(PAXOS_PROGRESS_TABLE);
 	paxos_database_clear();
 	if (purpose != REJOIN)
 		paxos_replicated_roles_clear();

@@ -29,7 +29,8 @@ fold_set(uint64 digest, const PaxosWriteSet *set)
 	{
 		const PaxosSetRow *row = &set->rows[i];
 
-		digest = paxos_digest_fold(digest, (uint64) set->tables[row->table].table_id);
+		if (row->table != PAXOS_NO_TABLE)
+			digest = paxos_digest_fold(digest, (uint64) set->tables[row->table].table_id);
 		for (int j = 0; j < row->n_key; j++)
 			digest = paxos_digest_text(digest, row->key[j].text);
 		for (int j = 0; j < row->n_row; j++)

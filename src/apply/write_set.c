@@ -20,6 +20,9 @@
  * update keeps its pointer, whereas an insert stores it again.  So the first such row that would be deleted and inserted
  * is updated instead.  That works for one row: all others whose unique values it can take have gone by then.
  *
+ * For logical decoding, a set can instead have each change of a table in its order (logical/in_order.c).  Those are simply
+ * repeated.
+ *
  * Nothing here is the set's own fault.  Its constraints were checked where it ran,
  * over rows that, by its certificate, nobody has changed since; an error is this node's
  * (a full disk, or tables that differ from the others') and the slot is tried again.
@@ -86,6 +89,7 @@
 #include "keyed/column.h"
 #include "large_objects/apply.h"
 #include "large_objects/rows.h"
+#include "logical/apply.h"
 #include "replicated/parts.h"
 #include "replicated/watermark.h"
 #include "session/doomed.h"
@@ -154,6 +158,10 @@ typedef struct Work
 	/* the row that is updated although its unique values change; or NULL */
 	const PaxosApplyTable *in_place;
 	ItemPointerData in_place_tid;
+
+	PaxosApplyTable
+		*waiting;   /* has new rows that must be stored before any other change; or NULL */
+	HTAB *versions; /* paxos_versions_put() */
 } Work;
 
 static void
@@ -235,6 +243,12 @@ open_tables(PaxosApply *apply, const PaxosWriteSet *body)
 	return tables;
 }
 
+static PaxosApplyTable *
+table_of(PaxosApplyTable **tables, const PaxosSetRow *row)
+{
+	return row->table == PAXOS_NO_TABLE ? NULL : tables[row->table];
+}
+
 /* For each row. */
 static void
 begin_row(Work *w, PaxosApplyTable *t)
@@ -313,16 +327,28 @@ want_rows(Work *w, const PaxosWriteSet *body)
 
 	for (int i = 0; i < body->n_rows; i++)
 	{
-		PaxosApplyTable *t = tables[body->rows[i].table];
+		const PaxosSetRow *row = &body->rows[i];
+		PaxosApplyTable *t = table_of(tables, row);
 
-		if (t == NULL || t->pk != NULL || body->rows[i].n_key == 0)
+		if (t == NULL || t->pk != NULL || row->n_key == 0 || row->old_version != 0)
 			continue;
 		begin_row(w, t);
-		paxos_find_want(w->apply, t, &body->rows[i]);
+		paxos_find_want(w->apply, t, row);
 	}
 }
 
-/* Rows that were locked. */
+/* How it was, and how the set leaves it. */
+static void
+record_row(PaxosApplyTable *t, const PaxosSetRow *row, bool found)
+{
+	bool present = row->what == PAXOS_ROW_PRESENT || row->what == PAXOS_ROW_FEED_PRESENT;
+
+	if (present)
+		fill(t, t->fresh, row);
+	paxos_change_row(t->table_id, found ? t->found : NULL, present ? t->fresh : NULL);
+}
+
+/* Rows that were locked, and those that are sent only for a change feed. */
 static void
 lock_rows(Work *w, const PaxosWriteSet *body)
 {
@@ -331,27 +357,21 @@ lock_rows(Work *w, const PaxosWriteSet *body)
 	for (int i = 0; i < body->n_rows; i++)
 	{
 		const PaxosSetRow *row = &body->rows[i];
-		PaxosApplyTable *t = tables[row->table];
+		PaxosApplyTable *t = table_of(tables, row);
+		bool found;
 
-		if (row->what < PAXOS_ROW_LOCKED)
+		if (t == NULL || row->what < PAXOS_ROW_LOCKED)
 			continue;
 		begin_row(w, t);
 
 		/* one that the transaction made itself is not there yet */
-		if (find_row(t, row))
+		found = find_row(t, row);
+		if (found && PaxosRowIsLock(row->what))
 			paxos_apply_lock(t, (LockTupleMode) (row->what - PAXOS_ROW_LOCKED));
+		else if (!PaxosRowIsLock(row->what) && t->info->recorded &&
+				 (found || !paxos_row_keeps_values(row)))
+			record_row(t, row, found);
 	}
-}
-
-/* How it was, and how the set leaves it. */
-static void
-record_row(PaxosApplyTable *t, const PaxosSetRow *row, bool found)
-{
-	bool present = row->what == PAXOS_ROW_PRESENT;
-
-	if (present)
-		fill(t, t->fresh, row);
-	paxos_change_row(t->table_id, found ? t->found : NULL, present ? t->fresh : NULL);
 }
 
 /*
@@ -419,6 +439,74 @@ begin_change(Work *w, PaxosApplyTable *t, const PaxosSetRow *row, bool found)
 	return REPLACE_ROW;
 }
 
+static void
+store_waiting(Work *w)
+{
+	if (w->waiting != NULL)
+		store_new_rows(w, w->waiting);
+	w->waiting = NULL;
+}
+
+static bool
+find_old_version(Work *w, PaxosApplyTable *t, const PaxosSetRow *row)
+{
+	ItemPointerData tid;
+
+	if (row->old_version == 0)
+		return find_row(t, row);
+	return paxos_versions_take(w->versions, t->table_id, row->old_version, &tid) &&
+		   table_tuple_fetch_row_version(t->rel, &tid, SnapshotSelf, t->found);
+}
+
+/* An update of unique values is locked as for a delete, as certification expects. */
+static void
+store_in_order(Work *w, PaxosApplyTable *t, const PaxosSetRow *row, bool update)
+{
+	TupleTableSlot *new = update ? t->fresh : t->proposed;
+
+	fill(t, new, row);
+	if (update && !paxos_keys_unchanged(t->info->keys, t->found, new))
+		paxos_apply_lock(t, LockTupleExclusive);
+	paxos_apply_store(w->apply, t, update);
+	if (row->new_version != 0)
+		paxos_versions_put(&w->versions, w->apply->cxt, t->table_id, row->new_version,
+						   new->tts_tid);
+}
+
+static void
+change_in_order(Work *w, PaxosApplyTable *t, const PaxosSetRow *row)
+{
+	bool found;
+
+	if (w->waiting != t)
+		store_waiting(w);
+	if (t->all_new && row->what == PAXOS_ROW_PRESENT)
+	{
+		add_new_row(w, t, row);
+		w->waiting = t;
+		return;
+	}
+	begin_row(w, t);
+	found = find_old_version(w, t, row);
+	if (!found && paxos_row_keeps_values(row))
+		skip_row(w, t);
+	else if (row->what == PAXOS_ROW_PRESENT)
+		store_in_order(w, t, row, found);
+	else if (found)
+		paxos_apply_delete(t, row->fate == PAXOS_FATE_NEW_PARTITION);
+	CommandCounterIncrement();
+}
+
+static void
+apply_extra_row(Work *w, const PaxosSetRow *row)
+{
+	store_waiting(w);
+	CHECK_FOR_INTERRUPTS();
+	MemoryContextReset(w->apply->command_cxt);
+	MemoryContextSwitchTo(w->apply->command_cxt);
+	paxos_apply_extra_row(row);
+}
+
 /* What there is to do; the deletes; and what need not wait. */
 static void
 first_pass(Work *w, const PaxosWriteSet *body)
@@ -429,11 +517,19 @@ first_pass(Work *w, const PaxosWriteSet *body)
 	for (int i = 0; i < body->n_rows; i++)
 	{
 		const PaxosSetRow *row = &body->rows[i];
-		PaxosApplyTable *t = tables[row->table];
+		PaxosApplyTable *t = table_of(tables, row);
 		bool found;
 
 		if (t == NULL || row->what >= PAXOS_ROW_LOCKED)
 		{
+			if (row->table == PAXOS_NO_TABLE)
+				apply_extra_row(w, row);
+			note(w, NOTHING, NULL);
+			continue;
+		}
+		if ((body->tables[row->table].hold & PAXOS_TABLE_IN_ORDER) != 0)
+		{
+			change_in_order(w, t, row);
 			note(w, NOTHING, NULL);
 			continue;
 		}
@@ -568,11 +664,14 @@ pass_over(Work *w, const PaxosReplicated *r, px_node origin, const PaxosWriteSet
 }
 
 static bool
-locks_rows(const PaxosWriteSet *set)
+needs_lock_pass(const PaxosWriteSet *set, PaxosApplyTable **tables)
 {
 	for (int i = 0; i < set->n_tables; i++)
 	{
-		if ((set->tables[i].hold & PAXOS_TABLE_LOCKED) != 0)
+		uint16 hold = set->tables[i].hold;
+
+		if ((hold & PAXOS_TABLE_LOCKED) != 0 ||
+			((hold & PAXOS_TABLE_IN_ORDER) != 0 && tables[i] != NULL && tables[i]->info->recorded))
 			return true;
 	}
 	return false;
@@ -625,7 +724,7 @@ paxos_apply_set(PaxosApply *apply, const PaxosReplicated *r, px_node origin,
 			paxos_next_row_begin(&tables[i]->next, tables[i]->rel);
 	}
 	find_keyless_rows(&w, r, origin, set, tables);
-	if (locks_rows(set))
+	if (needs_lock_pass(set, tables))
 		pass_over(&w, r, origin, set, LOCKS);
 	pass_over(&w, r, origin, set, FIRST);
 	if (w.left[UPDATE_ROW])
@@ -637,6 +736,8 @@ paxos_apply_set(PaxosApply *apply, const PaxosReplicated *r, px_node origin,
 	paxos_row_notes_free(&w.links);
 	paxos_row_notes_free(&w.actions);
 	MemoryContextDelete(w.new_cxt);
+	if (w.versions != NULL)
+		hash_destroy(w.versions);
 	paxos_new_rows_forgive();
 	for (int i = 0; i < set->n_tables; i++)
 	{

@@ -221,7 +221,7 @@ keep_rows(const Keeping *k, const PaxosWriteSet *body)
 	{
 		const PaxosSetRow *row = &body->rows[i];
 
-		if (body->tables[row->table].table_id == PAXOS_KV_TABLE_ID && row->what < PAXOS_ROW_LOCKED)
+		if (row->what < PAXOS_ROW_LOCKED && body->tables[row->table].table_id == PAXOS_KV_TABLE_ID)
 			keep(k, CStringGetTextDatum(row->key[0].text), row->what == PAXOS_ROW_PRESENT);
 	}
 }

@@ -28,7 +28,7 @@ static const struct
 {
 	const char *name;
 	int n_types;
-	Oid types[3];
+	Oid types[4];
 } replacements[] = {{"setval", 3, {REGCLASSOID, INT8OID, BOOLOID}},
 					{"nextval", 1, {REGCLASSOID}},
 					{"currval", 1, {REGCLASSOID}},
@@ -37,6 +37,8 @@ static const struct
 					{"sequence_last_value", 1, {REGCLASSOID}},
 					{"sequence_data", 1, {REGCLASSOID}},
 					{"pg_notify", 2, {TEXTOID, TEXTOID}},
+					{"emit_message", 4, {BOOLOID, TEXTOID, TEXTOID, BOOLOID}},
+					{"emit_message", 4, {BOOLOID, TEXTOID, BYTEAOID, BOOLOID}},
 					{"advisory_lock", 2, {INT8OID, OIDOID}},
 					{"advisory_try", 2, {INT8OID, OIDOID}},
 					{"advisory_lock_pair", 3, {INT4OID, INT4OID, OIDOID}},

@@ -3,7 +3,8 @@
  *	  What a query says and is to mean something more where there are other nodes, replaced when the query
  *	  is planned: calls of setval(), pg_notify() and pg_advisory_lock() with its kin become calls of
  *	  functions of ours (sequences/setval.c, notify/capture.c, leases/advisory.c), and xmin of a consensus
- *	  table becomes the version of the row (hooks/row_version.c).  For nextval() see sequences/calls.c.
+ *	  table becomes the version of the row (hooks/row_version.c).  For nextval() see sequences/calls.c, and
+ *	  for pg_logical_emit_message() logical/message.c.
  *
  * Every query is looked through once, and most have nothing of that: so nothing is copied or looked up
  * before something has been found.
@@ -38,6 +39,7 @@
 #include "hooks/row_version.h"
 #include "keyed/columns.h"
 #include "leases/advisory.h"
+#include "logical/message.h"
 #include "notify/capture.h"
 #include "sequences/calls.h"
 #include "sequences/ordered_catalog.h"
@@ -69,7 +71,9 @@ bool
 paxos_text_names_replaced(const char *text)
 {
 	return paxos_text_has_word(text, "pg_notify") || paxos_text_has_word(text, "setval") ||
-		   paxos_text_has_word(text, "_advisory_") || paxos_text_names_sequence_call(text);
+		   paxos_text_has_word(text, "_advisory_") ||
+		   paxos_text_has_word(text, "pg_logical_emit_message") ||
+		   paxos_text_names_sequence_call(text);
 }
 
 /* The same of a stored expression tree. */
@@ -78,6 +82,8 @@ tree_names_replaced(const char *tree)
 {
 	static const char *const signs[] = {
 		":funcid 3036 ", ":funcid 1576 ", ":funcid 1765 ",
+		":funcid " CppAsString2(PAXOS_EMIT_TEXT_MESSAGE) " ",
+		":funcid " CppAsString2(PAXOS_EMIT_BYTEA_MESSAGE) " ",
 		/* the advisory lock functions, and few others: 2880 to 2892, 3089 to 3096 */
 		":funcid 288", ":funcid 289", ":funcid 3089 ", ":funcid 309"};
 
@@ -137,6 +143,10 @@ paxos_replace_call(FuncExpr *call)
 			break;
 		case F_PG_NOTIFY:
 			paxos_notified_replace(call);
+			break;
+		case PAXOS_EMIT_TEXT_MESSAGE:
+		case PAXOS_EMIT_BYTEA_MESSAGE:
+			paxos_message_replace(call);
 			break;
 		default:
 			if (call->funcid >= F_PG_ADVISORY_LOCK_INT8 &&

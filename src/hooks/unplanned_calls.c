@@ -31,6 +31,8 @@
 #include "hooks/call_rewrite.h"
 #include "hooks/unplanned_calls.h"
 #include "leases/advisory.h"
+#include "logical/decoding.h"
+#include "logical/message.h"
 #include "sequences/calls.h"
 
 /* ------------------------------------------------------------------
@@ -174,14 +176,16 @@ static void
 check_builtin(Oid function)
 {
 	bool locks = paxos_advisory_acquires(function);
+	bool emits = function == PAXOS_EMIT_TEXT_MESSAGE || function == PAXOS_EMIT_BYTEA_MESSAGE;
 
-	if (!locks && function != F_SETVAL_REGCLASS_INT8 && function != F_SETVAL_REGCLASS_INT8_BOOL &&
-		function != F_PG_NOTIFY)
+	if (!locks && !emits && function != F_SETVAL_REGCLASS_INT8 &&
+		function != F_SETVAL_REGCLASS_INT8_BOOL && function != F_PG_NOTIFY)
 		return;
 	if (paxos_builtin_is_replaced() || !paxos_calls_are_replaced() ||
 		(paxos_trying && !paxos_trial_is_evaluating()) ||
 		!(locks ? paxos_advisory_is_cluster_wide()
-				: paxos_member_here() && (function != F_PG_NOTIFY || paxos_notify)))
+				: paxos_member_here() && (function != F_PG_NOTIFY || paxos_notify)) ||
+		(emits && !paxos_decoding_wanted()))
 		return;
 
 	/* The call may also be in a plan that is older than the extension's functions. */

@@ -306,7 +306,8 @@ paxos_large_objects_apply(const PaxosWriteSet *body)
 
 	for (int i = 0; i < body->n_rows; i++)
 	{
-		if (body->tables[body->rows[i].table].table_id != PAXOS_LARGE_OBJECT_TABLE_ID)
+		if (body->rows[i].table == PAXOS_NO_TABLE ||
+			body->tables[body->rows[i].table].table_id != PAXOS_LARGE_OBJECT_TABLE_ID)
 			continue;
 		if (caller == NULL)
 			caller = begin_changes();

@@ -69,6 +69,7 @@
 #include "learner/failure.h"
 #include "learner/slots.h"
 #include "learner/state.h"
+#include "logical/decoding.h"
 #include "parallel_apply/leader.h"
 #include "reads/staleness.h"
 #include "replicated/history.h"
@@ -253,6 +254,10 @@ apply_transaction(px_slot first, px_slot last, bool careful, px_value_view *judg
 		MemoryContextReset(paxos_learner.value_cxt);
 		if (outcome->slots >= BATCH_SLOTS || bytes >= BATCH_BYTES ||
 			(slot < last && paxos_now_us() - began > BATCH_US) || outcome->new_definitions)
+			break;
+
+		/* Its consumer is to see the transactions one by one. */
+		if (slot < last && paxos_decoding_has_slot())
 			break;
 	}
 	paxos_execute_end();

@@ -62,13 +62,14 @@ typedef struct Statement
  * another signature cannot be picked.
  */
 static const Statement statements[] = {
-	[PAXOS_MESSAGE_GREET] = {"paxos_greet",
-							 "SELECT * FROM paxos.greet($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)",
-							 10,
-							 {UUIDOID, INT4OID, INT4OID, INT8OID, INT8OID, INT8OID, INT8OID,
-							  INT8OID, INT4OID, INT4OID},
-							 5,
-							 {INT4OID, INT8OID, INT8OID, INT8OID, INT4OID}},
+	[PAXOS_MESSAGE_GREET] =
+		{"paxos_greet",
+		 "SELECT *, pg_catalog.texteq(pg_catalog.current_setting('wal_level'), 'logical')"
+		 " FROM paxos.greet($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)",
+		 10,
+		 {UUIDOID, INT4OID, INT4OID, INT8OID, INT8OID, INT8OID, INT8OID, INT8OID, INT4OID, INT4OID},
+		 6,
+		 {INT4OID, INT8OID, INT8OID, INT8OID, INT4OID, BOOLOID}},
 	[PAXOS_MESSAGE_INTRODUCE] = {"",
 								 "SELECT paxos.introduce($1, $2, $3, $4) IS NULL",
 								 4,
@@ -939,6 +940,7 @@ paxos_peer_hear_welcome(PaxosPeer *peer, px_usec now)
 	promised = get_int8(res, 2);
 	accepted = get_int8(res, 3);
 	version = (int) get_int4(res, 4);
+	peer->decodes = *PQgetvalue(res, 0, 5) != 0;
 	PQclear(res);
 
 	if (peer->node != our_node)

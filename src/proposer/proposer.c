@@ -76,6 +76,7 @@
 #include "base/version.h"
 #include "base/worker.h"
 #include "drain/state.h"
+#include "logical/ask_members.h"
 #include "net/connection.h"
 #include "proposer/configure.h"
 #include "proposer/core_events.h"
@@ -845,6 +846,7 @@ live(void)
 		/* by time-out a connection may come to an end, or begin */
 		peers_at = earlier(tick_peers(life), tick_row_locks(life));
 		paxos_member_versions_ask(life);
+		paxos_decoding_ask_members(life);
 		peers_at = earlier(peers_at, paxos_mail_exchange(life));
 
 		if (end_requested && may_end(life))

@@ -77,6 +77,7 @@
 #include "extensions/snapshot.h"
 #include "large_objects/catalog.h"
 #include "large_objects/snapshot.h"
+#include "logical/progress.h"
 #include "privileges/deparse.h"
 #include "replicated/database.h"
 #include "roles/deparse.h"
@@ -327,6 +328,7 @@ paxos_sql_snapshot_open(PG_FUNCTION_ARGS)
 	bool nulls[9];
 	HeapTupleHeader row;
 	Oid recorded = paxos_internal_relid("recorded");
+	Oid progress = paxos_internal_relid(PAXOS_PROGRESS_TABLE);
 	Oid database = paxos_internal_relid(PAXOS_DATABASE_TABLE);
 
 	(void) paxos_peer_check(fcinfo, NULL);
@@ -392,6 +394,8 @@ paxos_sql_snapshot_open(PG_FUNCTION_ARGS)
 		(void) add_part(0, paxos_internal_relid("sequence_range"));
 	if (OidIsValid(paxos_large_object_next(InvalidOid, kept)))
 		(void) add_part(0, paxos_internal_relid(PAXOS_LARGE_OBJECT_TABLE));
+	if (OidIsValid(progress) && has_rows(progress))
+		(void) add_part(0, progress);
 	(void) add_part(0, paxos_internal_relid("configuration"));
 	hold_log();
 

@@ -29,7 +29,8 @@
  *
  * What is captured beyond some ten thousand rows goes to temporary files (writeset/spill.c).
  *
- * In a table without a primary key, changes are captured by the places of row versions (writeset/keyless.c).
+ * In a table without a primary key, changes are captured by the places of row versions (writeset/keyless.c).  For logical
+ * decoding, those of all tables are captured in that way, too (logical/in_order.c).
  *
  * The rows of a partitioned table are those of its partitions, each a table with a number,
  * triggers and keys of its own; a row that an UPDATE moves from one to another is deleted here and
@@ -95,6 +96,8 @@
 #include "writeset/moved_rows.h"
 #include "writeset/spill.h"
 #include "ddl/origin/events.h"
+#include "logical/decoding.h"
+#include "logical/in_order.h"
 
 PG_FUNCTION_INFO_V1(paxos_capture);
 
@@ -283,6 +286,8 @@ require_uncertified(void)
 static void
 begin(bool changes)
 {
+	bool in_order;
+
 	require_uncertified();
 	if (IsParallelWorker() || IsInParallelMode())
 		ereport(ERROR, (errcode(ERRCODE_INVALID_TRANSACTION_STATE),
@@ -293,9 +298,11 @@ begin(bool changes)
 	changes = changes || paxos_is_serializable();
 	if (changes)
 		paxos_writeset_check_local();
+	in_order = changes && !changing && paxos_decoding_wanted();
 	changing = changing || changes;
 	proposing = true;
 	make_set();
+	set->in_order |= in_order;
 	paxos_doomed_register();
 	paxos_writeset_check();
 }
@@ -790,7 +797,7 @@ identify(int table, TupleTableSlot *row, uint32 *len)
 uint16
 paxos_capture_held(uint8 what)
 {
-	return what >= PAXOS_ROW_LOCKED ? PAXOS_TABLE_LOCKED : PAXOS_TABLE_CHANGED;
+	return PaxosRowIsLock(what) ? PAXOS_TABLE_LOCKED : PAXOS_TABLE_CHANGED;
 }
 
 static void
@@ -837,6 +844,19 @@ add_place(int table, TupleTableSlot *before, const TupleTableSlot *after, uint8 
 	if (what == PAXOS_ROW_LOCKED + PAXOS_HOLD_KEY_SHARE)
 		bytes = paxos_keyless_add_identity(bytes, &len, &set->tables[table], before);
 	add_entry(table, what, bytes, len);
+}
+
+/* Either row may be NULL. */
+static void
+add_in_order(const PaxosCaptureTable *t, const TupleTableSlot *before, const TupleTableSlot *after)
+{
+	int table = (int) (t - set->tables);
+	PaxosOrderedChange change;
+
+	if (!set->in_order || !paxos_in_order(t))
+		return;
+	paxos_in_order_capture(&change, table, before, after);
+	add_entry(table, PAXOS_CAPTURED_IN_ORDER, (char *) &change, sizeof(change));
 }
 
 /*
@@ -1007,6 +1027,7 @@ paxos_writeset_inserted(Oid relid, TupleTableSlot *row)
 	if (t == NULL || !t->changes)
 		elog(ERROR, "a change of table %u was not announced", relid);
 	mark();
+	add_in_order(t, NULL, row);
 	capture_rows((int) (t - set->tables), row, NULL, true);
 }
 
@@ -1212,6 +1233,7 @@ capture_change(PaxosCaptureTable *t, TupleTableSlot *before, TupleTableSlot *aft
 		require_check(t);
 	t->more_than_new |= before != NULL;
 	mark();
+	add_in_order(t, before, after);
 	if (before != NULL)
 		capture_rows((int) (t - set->tables), before, after, false);
 	else if (after != NULL)

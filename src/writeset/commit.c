@@ -60,7 +60,7 @@ static int asked_for;            /* synchronous_commit, as the session has it */
  * is off).  Catalogs are left out, or every temporary table would count.
  */
 bool
-paxos_commit_changed_by_functions(void)
+paxos_commit_changed_outside(Oid schema)
 {
 	PgStat_SubXactStatus *top = pgstat_get_xact_stack_level(GetCurrentTransactionNestLevel());
 
@@ -73,10 +73,16 @@ paxos_commit_changed_by_functions(void)
 			return true;
 		if (relid >= FirstNormalObjectId && get_rel_relkind(relid) == RELKIND_RELATION &&
 			get_rel_persistence(relid) == RELPERSISTENCE_PERMANENT &&
-			!paxos_is_consensus_table(relid))
+			!paxos_is_consensus_table(relid) && get_rel_namespace(relid) != schema)
 			return true;
 	}
 	return false;
+}
+
+bool
+paxos_commit_changed_by_functions(void)
+{
+	return paxos_commit_changed_outside(InvalidOid);
 }
 
 void

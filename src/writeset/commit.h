@@ -8,6 +8,9 @@
 /* Has the transaction changed permanent tables of this node by other means than statements? */
 extern bool paxos_commit_changed_by_functions(void);
 
+/* The same, but the tables of that schema do not count. */
+extern bool paxos_commit_changed_outside(Oid schema);
+
 /*
  * The learner waits for this session, which is going to commit.  local: the transaction has
  * changed permanent tables of this node, too.

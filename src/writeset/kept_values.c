@@ -60,6 +60,21 @@ has_same_pointer(TupleTableSlot *former, TupleTableSlot *row, int column)
 		   VARATT_IS_EXTERNAL_ONDISK(after) && memcmp(before, after, VARSIZE_EXTERNAL(after)) == 0;
 }
 
+Bitmapset *
+paxos_kept_by_update(TupleTableSlot *former, TupleTableSlot *row)
+{
+	Bitmapset *kept = NULL;
+
+	slot_getallattrs(former);
+	slot_getallattrs(row);
+	for (int i = 0; i < row->tts_tupleDescriptor->natts; i++)
+	{
+		if (has_same_pointer(former, row, i))
+			kept = bms_add_member(kept, i + 1);
+	}
+	return kept;
+}
+
 /* A version that is older than the primary key need not have one. */
 static bool
 has_key_of(const PaxosCaptureTable *table, TupleTableSlot *version, TupleTableSlot *row)
@@ -93,19 +108,13 @@ Bitmapset *
 paxos_kept_values(const PaxosCapture *set, const PaxosCaptureTable *table, Relation rel,
 				  TupleTableSlot *former, TupleTableSlot *row)
 {
-	Bitmapset *kept = NULL;
+	Bitmapset *kept;
 
 	/* It was frozen when the transaction inserted it. */
 	if (table->n_key > 0 &&
 		TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetRawXmin(header_of(former))))
 		return NULL;
-	slot_getallattrs(former);
-	slot_getallattrs(row);
-	for (int i = 0; i < row->tts_tupleDescriptor->natts; i++)
-	{
-		if (has_same_pointer(former, row, i))
-			kept = bms_add_member(kept, i + 1);
-	}
+	kept = paxos_kept_by_update(former, row);
 	if (kept != NULL && table->n_key > 0 && set->n_steps > 0 &&
 		!never_left_key(table, rel, former, row))
 		return NULL;

@@ -105,8 +105,8 @@ note_version(HTAB *versions, PaxosCapture *set, const PaxosCaptureChange *change
 	page->created[at / BITS_PER_BYTE] |= 1 << at % BITS_PER_BYTE;
 }
 
-static bool
-was_created(HTAB *versions, int table, ItemPointer tid)
+bool
+paxos_keyless_was_created(HTAB *versions, int table, ItemPointer tid)
 {
 	PageKey key = {table, ItemPointerGetBlockNumber(tid)};
 	OffsetNumber at = ItemPointerGetOffsetNumber(tid);
@@ -177,7 +177,7 @@ paxos_keyless_fetch(Relation rel, HTAB *versions, const PaxosCaptureChange *chan
 		return true;
 	}
 	inserted = !ItemPointerIsValid(&place.before);
-	if (!inserted && was_created(versions, change->table, &place.before))
+	if (!inserted && paxos_keyless_was_created(versions, change->table, &place.before))
 		return false;
 
 	if (change->what < PAXOS_ROW_LOCKED)

@@ -19,6 +19,7 @@ extern char *paxos_keyless_add_identity(char *place, uint32 *len, const PaxosCap
  * no captured change can refer to one.
  */
 extern HTAB *paxos_keyless_versions(PaxosCapture *set);
+extern bool paxos_keyless_was_created(HTAB *versions, int table, ItemPointer tid);
 
 /*
  * Fetches what a captured change sends: into 'before' the row that other nodes have, and into 'after' the row as the

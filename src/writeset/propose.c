@@ -74,6 +74,7 @@
 #include "base/next_row.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/version.h"
 #include "command/command.h"
 #include "command/result.h"
 #include "feed/capture.h"
@@ -84,6 +85,8 @@
 #include "leases/advisory_fence.h"
 #include "leases/fence.h"
 #include "leases/lease_keys.h"
+#include "logical/extra_rows.h"
+#include "logical/in_order.h"
 #include "notify/capture.h"
 #include "notify/commit_lock.h"
 #include "parallel_apply/origin.h"
@@ -159,6 +162,7 @@ typedef struct OpenTable
 	TupleTableSlot *former;
 	PaxosRowFate fate;  /* without a primary key: of the row in 'former' */
 	Bitmapset *checked; /* paxos_keyless_checked_columns() */
+	bool in_order;      /* PAXOS_TABLE_IN_ORDER */
 } OpenTable;
 
 /* A set on its way: what of it is in memory, and what has been sent. */
@@ -171,6 +175,7 @@ typedef struct Sending
 	uint32 first_part;         /* of those sent of it; 0: none */
 	PaxosRecording *recording; /* NULL: no table's changes are recorded */
 	HTAB *versions;            /* paxos_keyless_versions() */
+	bool in_order;             /* changes have been captured so, and all members can read them */
 } Sending;
 
 static void
@@ -349,6 +354,30 @@ describe_row(PaxosSetRow *out, const PaxosCapture *set, OpenTable *o, const Paxo
 	return bytes;
 }
 
+/* The same of one change, whose versions have been fetched. */
+static Size
+describe_change(PaxosSetRow *out, const Sending *s, int table)
+{
+	const PaxosCaptureTable *t = &s->set->tables[table];
+	OpenTable *o = &s->open[table];
+	bool inserts = TTS_EMPTY(o->former);
+	Size bytes = PAXOS_PART_ROW_BYTES;
+
+	*out = (PaxosSetRow){.what = TTS_EMPTY(o->row) ? PAXOS_ROW_GONE : PAXOS_ROW_PRESENT};
+	if (o->pk != NULL)
+		bytes += paxos_in_order_put_key(out, t, inserts ? o->row : o->former, o->output);
+	else
+		bytes += paxos_in_order_put_versions(out, o->rel, table, s->versions, o->former, o->row);
+	if (o->pk == NULL && !inserts)
+		bytes += paxos_keyless_put_key(out, t, o->former, o->output, o->checked);
+	if (out->what == PAXOS_ROW_GONE)
+		out->fate = paxos_in_order_fate(o->former);
+	else
+		bytes += paxos_part_put_row(out, o->rel, o->row, o->output, o->parsed,
+									inserts ? NULL : paxos_kept_by_update(o->former, o->row));
+	return bytes;
+}
+
 /*
  * After an error, nothing will refer to the parts that follow the first 'n_before'.  One of them can have been on its way, and
  * another waiting for it.  Their numbers are not used again, because it is unknown whether they arrive.
@@ -466,57 +495,144 @@ record_row(Sending *s, OpenTable *o, const PaxosCaptureTable *t, const PaxosSetR
 	return true;
 }
 
+/* Only a table of which a row is left may be opened: of others the lock may have gone with a savepoint. */
+static OpenTable *
+opened(Sending *s, int table)
+{
+	PaxosCaptureTable *t = &s->set->tables[table];
+	OpenTable *o = &s->open[table];
+	uint16 *hold = &s->rows.body.tables[s->number[table]].hold;
+
+	if (o->rel != NULL)
+		return o;
+	paxos_capture_describe(t);
+	open_table(o, s->set, t, s->recording != NULL);
+	o->in_order = s->in_order && paxos_in_order(t) && (*hold & PAXOS_TABLE_CHANGED) != 0;
+	if (o->in_order)
+		*hold |= PAXOS_TABLE_IN_ORDER;
+	return o;
+}
+
+/* Only a part can be divided into fragments; the set itself cannot. */
+static void
+append_row(Sending *s, const PaxosSetRow *row, Size bytes)
+{
+	paxos_part_add_row(&s->rows, row, bytes);
+	if (bytes > PAXOS_COMMAND_ROW_BYTES)
+		send_rows(s);
+}
+
+static Size
+describe(PaxosSetRow *out, Sending *s, const PaxosCaptureChange *c)
+{
+	return c->what == PAXOS_CAPTURED_IN_ORDER ? describe_change(out, s, c->table)
+											  : describe_row(out, s->set, &s->open[c->table], c);
+}
+
+/* Its versions have been fetched, unless they are found by their key. */
+static void
+add_row(Sending *s, const PaxosCaptureChange *c)
+{
+	OpenTable *o = &s->open[c->table];
+	MemoryContext old = MemoryContextSwitchTo(s->rows.cxt);
+	PaxosSetRow row;
+	Size bytes = describe(&row, s, c);
+	bool is_new;
+
+	paxos_part_check_row(o->rel, o->row, bytes);
+	if (!paxos_part_has_room(&s->rows, bytes))
+	{
+		/* what has been described goes with the memory of those sent before it */
+		send_rows(s);
+		bytes = describe(&row, s, c);
+	}
+	if (o->follower != NULL && row.what == PAXOS_ROW_PRESENT)
+		paxos_follow_inserted(o->follower, o->row);
+	row.table = (uint16) s->number[c->table];
+	is_new =
+		c->what == PAXOS_CAPTURED_IN_ORDER || record_row(s, o, &s->set->tables[c->table], &row);
+	ExecClearTuple(o->row);
+	if (o->in_order && c->what < PAXOS_ROW_LOCKED)
+	{
+		row.what = row.what == PAXOS_ROW_PRESENT ? PAXOS_ROW_FEED_PRESENT : PAXOS_ROW_FEED_GONE;
+		row.fate = PAXOS_FATE_SAME_KEY;
+	}
+	if (is_new)
+		append_row(s, &row, bytes);
+	MemoryContextSwitchTo(old);
+}
+
+/* A lock, or the net effect on a row. */
+static void
+add_net_row(Sending *s, const PaxosCaptureChange *c)
+{
+	OpenTable *o = &s->open[c->table];
+
+	if (o->pk != NULL || paxos_keyless_fetch(o->rel, s->versions, c, o->former, o->row, &o->fate))
+		add_row(s, c);
+}
+
+/* Those that were added before that serial number. */
+static void
+add_extra_rows(Sending *s, uint64 before)
+{
+	MemoryContext old = MemoryContextSwitchTo(s->rows.cxt);
+	const PaxosSetRow *row;
+	Size bytes;
+
+	while ((row = paxos_extra_row_take(before, &bytes)) != NULL)
+	{
+		if (!paxos_part_has_room(&s->rows, bytes))
+			send_rows(s);
+		append_row(s, row, bytes);
+	}
+	MemoryContextSwitchTo(old);
+}
+
 static void
 send_large_objects(void *s)
 {
 	send_rows(s);
 }
 
-static void
-add_row(Sending *s, const PaxosCaptureChange *c)
+static bool
+is_large_object(const Sending *s, const PaxosCaptureChange *c)
 {
-	PaxosCaptureTable *t = &s->set->tables[c->table];
-	OpenTable *o = &s->open[c->table];
-	MemoryContext old;
-	PaxosSetRow row;
-	Size bytes;
+	return s->set->tables[c->table].table_id == PAXOS_LARGE_OBJECT_TABLE_ID;
+}
 
-	CHECK_FOR_INTERRUPTS();
-	if (t->table_id == PAXOS_LARGE_OBJECT_TABLE_ID)
+static void
+add_for_feed(Sending *s, const PaxosCaptureChange *c)
+{
+	const OpenTable *o = is_large_object(s, c) ? NULL : opened(s, c->table);
+
+	if (o != NULL && o->in_order && o->old != NULL && c->what < PAXOS_ROW_LOCKED)
+		add_net_row(s, c);
+}
+
+static void
+add_for_table(Sending *s, const PaxosCaptureChange *c)
+{
+	OpenTable *o;
+	PaxosOrderedChange change;
+
+	if (is_large_object(s, c))
 	{
 		paxos_large_object_describe(c, &s->rows, (uint16) s->number[c->table], send_large_objects,
 									s);
 		return;
 	}
-
-	/* only those of which a row is left: of others the lock may have gone with a savepoint */
-	if (o->rel == NULL)
+	o = opened(s, c->table);
+	if (c->what != PAXOS_CAPTURED_IN_ORDER)
 	{
-		paxos_capture_describe(t);
-		open_table(o, s->set, t, s->recording != NULL);
-	}
-	if (o->pk == NULL && !paxos_keyless_fetch(o->rel, s->versions, c, o->former, o->row, &o->fate))
+		if (!o->in_order || PaxosRowIsLock(c->what))
+			add_net_row(s, c);
 		return;
-	old = MemoryContextSwitchTo(s->rows.cxt);
-	bytes = describe_row(&row, s->set, o, c);
-	paxos_part_check_row(o->rel, o->row, bytes);
-	if (!paxos_part_has_room(&s->rows, bytes))
-	{
-		/* what has been described goes with the memory of those sent before it */
-		send_rows(s);
-		bytes = describe_row(&row, s->set, o, c);
 	}
-	if (o->follower != NULL && row.what == PAXOS_ROW_PRESENT)
-		paxos_follow_inserted(o->follower, o->row);
-	row.table = (uint16) s->number[c->table];
-	if (record_row(s, o, t, &row))
-		paxos_part_add_row(&s->rows, &row, bytes);
-	ExecClearTuple(o->row);
-
-	/* Only a part can be divided into fragments; the set itself cannot. */
-	if (bytes > PAXOS_COMMAND_ROW_BYTES)
-		send_rows(s);
-	MemoryContextSwitchTo(old);
+	memcpy(&change, c->bytes, sizeof(change));
+	add_extra_rows(s, change.serial);
+	if (o->in_order && paxos_in_order_fetch(o->rel, c->table, &change, o->former, o->row))
+		add_row(s, c);
 }
 
 /* A part that says nothing but keys of one kind. */
@@ -616,7 +732,7 @@ list_tables(Sending *s, bool many, bool whole)
 
 /* Those captured since the last step. */
 static void
-add_rows(Sending *s)
+for_each_change(Sending *s, void (*add)(Sending *s, const PaxosCaptureChange *c))
 {
 	PaxosCapture *set = s->set;
 	PaxosCaptureStep from = paxos_capture_last_step(set);
@@ -624,9 +740,11 @@ add_rows(Sending *s)
 	StringInfoData record;
 	uint32 tag;
 
-	s->versions = paxos_keyless_versions(set);
 	for (int i = from.n_changes; i < set->n_changes; i++)
-		add_row(s, &set->changes[i]);
+	{
+		CHECK_FOR_INTERRUPTS();
+		add(s, &set->changes[i]);
+	}
 	if (set->more_changes == NULL)
 		return;
 	initStringInfo(&record);
@@ -636,8 +754,21 @@ add_rows(Sending *s)
 		PaxosCaptureChange c = {(int) (tag & 0xffff), (uint8) (tag >> 16), (uint32) record.len,
 								record.data};
 
-		add_row(s, &c);
+		CHECK_FOR_INTERRUPTS();
+		add(s, &c);
 	}
+}
+
+/* Other nodes record the rows that are sent only for a feed first, and all nodes must record in one order. */
+static void
+add_rows(Sending *s)
+{
+	s->in_order = s->set->in_order && paxos_version_in_use() >= PAXOS_VERSION_1_3;
+	s->versions = paxos_keyless_versions(s->set);
+	if (s->in_order && s->recording != NULL)
+		for_each_change(s, add_for_feed);
+	for_each_change(s, add_for_table);
+	add_extra_rows(s, PG_UINT64_MAX);
 }
 
 static void
@@ -1209,15 +1340,18 @@ paxos_writeset_begin_anew(void)
 }
 
 /*
- * A transaction that changes no consensus table is proposed for its notifications only if it changes no
+ * A transaction that changes no consensus table is proposed for its notifications or logical messages only if it changes no
  * local table either.  Otherwise they are about rows that other nodes do not have.
  */
 static void
 propose_notifications(void)
 {
+	PaxosExtraRowNeed need = paxos_extra_rows_need();
 	PaxosCapture *set;
 
-	if (!paxos_notified_alone() || paxos_commit_changed_by_functions())
+	if (need == PAXOS_EXTRA_NEVER && !paxos_notified_alone())
+		return;
+	if (need != PAXOS_EXTRA_ALWAYS && paxos_commit_changed_by_functions())
 		return;
 	paxos_beside_commit();
 	if ((set = paxos_capture_for_notifications()) != NULL)

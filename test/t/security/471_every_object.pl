@@ -73,6 +73,7 @@ my %open = (
 	advisory_lock_pair => q{1, 1, 'pg_advisory_lock(int, int)'::regprocedure},
 	advisory_try => q{1, 'pg_try_advisory_lock(bigint)'::regprocedure},
 	advisory_try_pair => q{1, 1, 'pg_try_advisory_lock(int, int)'::regprocedure},
+	emit_message => q{true, 'a', 'b'},
 	function_depends_on => q{'abs(int)'},
 	member_kind => '1',
 	object_definition => q{'pg_class'::regclass, 'shown'::regclass},
@@ -91,7 +92,7 @@ decide unusable => 'paxos_position';
 # ---- tables and views ----
 
 decide hidden => qw(
-  acceptor becoming change configuration former_member journal_file keeper kv kv_version kv_versions lock locks log log_entry member_memory node
+  acceptor becoming change configuration former_member journal_file keeper kv kv_version kv_versions lock locks log log_entry logical_progress member_memory node
   notification ordered_sequence recorded replicated replicated_database request sequence_range
   session sessions set_part subscription verification window zone_files);
 decide readable => qw(
@@ -257,7 +258,7 @@ is($n->sql("SELECT string_agg(proname, ' ' ORDER BY proname) FROM pg_proc o $mem
 	'claim_any_invitation claim_invitation close_invitation form_contents redeem_invitation role_definitions snapshot_objects snapshot_open snapshot_parts snapshot_read',
 	'no other function is SECURITY DEFINER');
 is($n->sql("SELECT string_agg(proname, ' ' ORDER BY proname) FROM (SELECT proname FROM pg_proc o $members GROUP BY 1 HAVING count(*) > 1) f"),
-	'paxos_alter_member paxos_demote_member paxos_promote_member paxos_remove_member paxos_transfer_leadership', 'no other overload has inherited a decision');
+	'emit_message paxos_alter_member paxos_demote_member paxos_promote_member paxos_remove_member paxos_transfer_leadership', 'no other overload has inherited a decision');
 is(join(' ', grep { !$seen{$_} } sort keys %decision), '', 'every decision is about an object that exists');
 is($n->sql("SELECT v, paxos_holds($token) FROM secret"), "$secret|t", 'nothing has been changed');
 

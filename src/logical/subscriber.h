@@ -1,0 +1,15 @@
+/*
+ * subscriber.h
+ *	  The workers of a subscription write consensus tables (logical/subscriber.c).
+ */
+#ifndef PAXOS_LOGICAL_SUBSCRIBER_H
+#define PAXOS_LOGICAL_SUBSCRIBER_H
+
+#include "commands/trigger.h"
+
+/* For the backstop: if this is a subscription's worker, announces the change to its write set, and returns true. */
+extern bool paxos_subscriber_announce(const TriggerData *trigger);
+
+extern void paxos_subscriber_install(void);
+
+#endif /* PAXOS_LOGICAL_SUBSCRIBER_H */
