@@ -68,6 +68,7 @@
 #include "leases/sweep.h"
 #include "leases/sweep_jobs.h"
 #include "proposer/leader_priority.h"
+#include "schedulers/cron.h"
 #include "session/wait.h"
 #include "tables/table.h"
 
@@ -773,6 +774,7 @@ one_round(void)
 	(void) pgstat_report_stat(sleep == 0 || sleep > LISTEN_US); /* autovacuum lives on it */
 	until = paxos_now_us() + (sleep > 0 ? sleep : for_nothing ? LISTEN_US : ASLEEP_US);
 	until = shorter(shorter(until, prefer_at), detect_deadlocks());
+	until = shorter(until, paxos_cron_reload_jobs());
 	if (sleep > 0 || for_nothing)
 		sleep_until(until);
 	else if (!ConfigReloadPending)

@@ -41,6 +41,7 @@
 #include "row_locks/access_method.h"
 #include "row_locks/lock_key.h"
 #include "row_locks/transaction.h"
+#include "schedulers/cron.h"
 #include "session/row_priority.h"
 #include "tables/fixed_rows.h"
 #include "tables/normalize.h"
@@ -558,6 +559,7 @@ paxos_table_handler(PG_FUNCTION_ARGS)
 		routine.index_build_range_scan = index_build_range_scan;
 		routine.index_validate_scan = index_validate_scan;
 		routine.relation_needs_toast_table = relation_needs_toast_table;
+		paxos_cron_wrap_scans(&routine);
 	}
 	PG_RETURN_POINTER(&routine);
 }

@@ -1,0 +1,98 @@
+/*
+ * cron.c
+ *	  The launcher of pg_cron starts jobs only on the leader.
+ *
+ * The launcher scans cron.job without the executor, and keeps the result until that table's cache entry is invalidated.  On other
+ * nodes than the leader, its scan finds no rows, which is how pg_cron treats a standby.  Before its version 1.6 it has no setting
+ * for that, and a setting would have to be changed by a reload.
+ *
+ * pg_cron's own invalidation comes from a trigger, which fires only on the origin.  So the keeper sends one whenever leadership
+ * has changed, or the leader has applied anything, at most once in the launcher's interval.
+ *
+ * State: in the keeper, what it has last told the launcher.
+ */
+#include "postgres.h"
+
+#include "access/heapam.h"
+#include "access/xact.h"
+#include "catalog/namespace.h"
+#include "miscadmin.h"
+#include "storage/sinval.h"
+#include "utils/guc.h"
+#include "utils/lsyscache.h"
+
+#include "base/shmem.h"
+#include "schedulers/cron.h"
+#include "schedulers/leader.h"
+#include "tables/table.h"
+
+#define INTERVAL_US UINT64CONST(1000000)
+
+bool
+paxos_cron_is_loaded(void)
+{
+	static int loaded = -1;
+
+	if (loaded < 0 && !process_shared_preload_libraries_in_progress)
+		loaded = GetConfigOption("cron.max_running_jobs", true, false) != NULL;
+	return loaded > 0;
+}
+
+Oid
+paxos_cron_jobs(void)
+{
+	Oid jobs = get_relname_relid("job", get_namespace_oid("cron", true));
+
+	return OidIsValid(jobs) && paxos_is_consensus_table(jobs) ? jobs : InvalidOid;
+}
+
+static bool
+next_row_for_launcher(TableScanDesc scan, ScanDirection direction, TupleTableSlot *row)
+{
+	if (paxos_node_runs_jobs() || RelationGetRelid(scan->rs_rd) != paxos_cron_jobs())
+		return heap_getnextslot(scan, direction, row);
+	ExecClearTuple(row);
+	return false;
+}
+
+void
+paxos_cron_wrap_scans(TableAmRoutine *routine)
+{
+	if (paxos_is_worker_named("pg_cron launcher"))
+		routine->scan_getnextslot = next_row_for_launcher;
+}
+
+/* The message needs no transaction ID if it is sent at once. */
+static void
+invalidate_jobs(void)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	SharedInvalidationMessage message = {
+		.rc = {.id = SHAREDINVALRELCACHE_ID, .dbId = MyDatabaseId}};
+
+	StartTransactionCommand();
+	message.rc.relId = paxos_cron_jobs();
+	CommitTransactionCommand();
+	MemoryContextSwitchTo(caller);
+	if (OidIsValid(message.rc.relId))
+		SendSharedInvalidMessages(&message, 1);
+}
+
+px_usec
+paxos_cron_reload_jobs(void)
+{
+	static px_usec due = 0;
+	static px_slot told = PG_UINT64_MAX;
+	px_slot state;
+
+	if (!paxos_cron_is_loaded())
+		return 0;
+	if (paxos_now_us() < due)
+		return due;
+	state = paxos_node_runs_jobs() ? paxos_applied_here() : 0;
+	if (state != told)
+		invalidate_jobs();
+	told = state;
+	due = paxos_now_us() + INTERVAL_US;
+	return due;
+}
