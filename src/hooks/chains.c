@@ -60,6 +60,9 @@
 #include "leases/cascade.h"
 #include "reads/read_consistency.h"
 #include "reads/read_only_report.h"
+#include "roles/other_database.h"
+#include "schedulers/partman.h"
+#include "schedulers/unschedule.h"
 #include "sequences/calls.h"
 #include "session/watchdog.h"
 #include "writeset/alone.h"
@@ -108,6 +111,7 @@ analyze(ParseState *state, Query *query, JumbleState *jumble)
 	before_handlers();
 	if (previous.analyze != NULL)
 		previous.analyze(state, query, jumble);
+	paxos_partman_analyze(state, query);
 	paxos_query_analyze(state, query);
 	paxos_index_function_analyze(state, query);
 	paxos_own_access_analyze(state, query);
@@ -280,6 +284,7 @@ static PaxosUtilityHandler *const utility_chain[] = {
 	paxos_index_function_utility,
 	paxos_large_object_utility, /* locks objects, and captures them after the rest has run */
 	paxos_analyze_utility,
+	paxos_other_database_utility,
 	paxos_guard_utility, /* the rest sees only what this node executes or tries */
 	paxos_read_utility,
 	paxos_idle_utility,
@@ -337,7 +342,8 @@ needs_call(Oid function)
 {
 	return paxos_inlining_needs_hook(function) ||
 		   (previous.needs_call != NULL && previous.needs_call(function)) ||
-		   paxos_cascade_needs_hook(function) || paxos_events_need_hook(function);
+		   paxos_cascade_needs_hook(function) || paxos_events_need_hook(function) ||
+		   paxos_unschedule_needs_hook(function);
 }
 
 static void
@@ -350,6 +356,7 @@ on_call(FmgrHookEventType event, FmgrInfo *function, Datum *arg)
 		previous.on_call(event, function, arg);
 	paxos_events_on_call(event, function);
 	paxos_user_code_on_call(event, function);
+	paxos_unschedule_on_call(event, function);
 
 	/* Last, because no other event follows an error in this one. */
 	if (paxos_cascade_active && event == FHET_START)

@@ -37,6 +37,7 @@
 #include "hooks/database_defaults.h"
 #include "net/connection.h"
 #include "replicated/database.h"
+#include "roles/delegate.h"
 
 static const struct
 {
@@ -61,7 +62,7 @@ static TimestampTz reload_time = 0; /* PgReloadTime when they were set */
 static bool checked = false;        /* in this transaction */
 static bool logged_in = false;
 
-/* Workers of other extensions, such as job schedulers, run users' statements. */
+/* Workers of other extensions, such as job schedulers, run users' statements.  So does one of ours. */
 static bool
 runs_user_statements(void)
 {
@@ -69,7 +70,8 @@ runs_user_statements(void)
 		return false;
 	if (MyBackendType == B_BG_WORKER)
 		return !IsParallelWorker() &&
-			   strcmp(MyBgworkerEntry->bgw_library_name, PAXOS_EXTENSION) != 0;
+			   (strcmp(MyBgworkerEntry->bgw_library_name, PAXOS_EXTENSION) != 0 ||
+				strcmp(MyBgworkerEntry->bgw_type, PAXOS_DELEGATE_TYPE) == 0);
 	return MyBackendType == B_BACKEND && !paxos_client_is_node();
 }
 

@@ -75,6 +75,8 @@ typedef struct Statement
 	List *local; /* OIDs of the roles for which a notice has been given */
 } Statement;
 
+bool paxos_roles_only_replicated = false;
+
 /* ---- which roles ---- */
 
 /* InvalidOid if there is no such role, which PostgreSQL is going to report. */
@@ -212,7 +214,8 @@ is_replicated(const Statement *s, Oid role)
 static bool
 can_replicate(const Statement *s, Oid role)
 {
-	return is_replicated(s, role) || (s->by_superuser && !paxos_role_is_reserved(role));
+	return is_replicated(s, role) ||
+		   (s->by_superuser && !paxos_roles_only_replicated && !paxos_role_is_reserved(role));
 }
 
 /* Make the role replicated if it is not.  Returns false, with a notice, if it stays local. */
@@ -733,13 +736,13 @@ split_changes(const List *changes)
 /* ---- statements ---- */
 
 static bool
-is_this_database(const char *name)
+is_database(const char *name, Oid database)
 {
-	return get_database_oid(name, true) == MyDatabaseId;
+	return !OidIsValid(database) || get_database_oid(name, true) == database;
 }
 
-static bool
-is_role_statement(Node *parse)
+bool
+paxos_is_role_statement(Node *parse, Oid database)
 {
 	ListCell *lc;
 
@@ -758,18 +761,18 @@ is_role_statement(Node *parse)
 			return ((CommentStmt *) parse)->objtype == OBJECT_ROLE;
 		case T_AlterRoleSetStmt:
 			return ((AlterRoleSetStmt *) parse)->database == NULL ||
-				   is_this_database(((AlterRoleSetStmt *) parse)->database);
+				   is_database(((AlterRoleSetStmt *) parse)->database, database);
 		case T_AlterDatabaseSetStmt:
-			return is_this_database(((AlterDatabaseSetStmt *) parse)->dbname);
+			return is_database(((AlterDatabaseSetStmt *) parse)->dbname, database);
 		case T_AlterOwnerStmt:
 			return ((AlterOwnerStmt *) parse)->objectType == OBJECT_DATABASE &&
-				   is_this_database(strVal(((AlterOwnerStmt *) parse)->object));
+				   is_database(strVal(((AlterOwnerStmt *) parse)->object), database);
 		case T_GrantStmt:
 			if (((GrantStmt *) parse)->objtype != OBJECT_DATABASE)
 				return false;
 			foreach (lc, ((GrantStmt *) parse)->objects)
 			{
-				if (is_this_database(strVal(lfirst(lc))))
+				if (is_database(strVal(lfirst(lc)), database))
 					return true;
 			}
 			return false;
@@ -846,7 +849,7 @@ paxos_role_statement(PaxosUtility *u)
 	px_usec waited_us = 0;
 	ListCell *lc;
 
-	if (creating_extension || XactReadOnly || !is_role_statement(parse) ||
+	if (creating_extension || XactReadOnly || !paxos_is_role_statement(parse, MyDatabaseId) ||
 		is_meant_for_this_node() || !paxos_replicated_roles_lock())
 		return false;
 	s.by_superuser = superuser();

@@ -7,6 +7,12 @@
 
 #include "base/utility.h"
 
+/* No statement makes an existing role replicated: it comes from another database, which can have roles of its own. */
+extern bool paxos_roles_only_replicated;
+
+/* Is it about roles, or about the settings, owner or privileges of that database?  InvalidOid stands for any database. */
+extern bool paxos_is_role_statement(Node *parse, Oid database);
+
 /* True if it is such a statement, and has been executed. */
 extern bool paxos_role_statement(PaxosUtility *u);
 

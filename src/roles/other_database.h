@@ -1,0 +1,12 @@
+/*
+ * other_database.h
+ *	  Statements about the whole server that are not issued in its replicated database (roles/other_database.c).
+ */
+#ifndef PAXOS_ROLES_OTHER_DATABASE_H
+#define PAXOS_ROLES_OTHER_DATABASE_H
+
+#include "base/hook_call.h"
+
+extern PaxosUtilityHandler paxos_other_database_utility;
+
+#endif /* PAXOS_ROLES_OTHER_DATABASE_H */
