@@ -578,8 +578,9 @@ describe_list(StringInfo out, Oid reader, const PaxosKeyedList *list)
 static void
 describe_ddl(StringInfo out, Oid reader, const char *sql)
 {
-	/* The latter are parameters of sequences/ordered_deparse.c. */
-	static const char *const labels[] = {" RESTART WITH ", ", \"end\" = ", ", \"last_value\" = "};
+	/* A user mapping can have a password.  The last two are parameters of sequences/ordered_deparse.c. */
+	static const char *const labels[] = {" OPTIONS ", " RESTART WITH ",
+										 ", \"end\" = ", ", \"last_value\" = "};
 	bool visible = OidIsValid(reader) && has_privs_of_role(reader, ROLE_PG_READ_ALL_DATA);
 
 	for (int i = 0; !visible && i < lengthof(labels); i++)

@@ -147,7 +147,7 @@ paxos_apply_lock(PaxosApplyTable *t, LockTupleMode mode)
 }
 
 /*
- * PostgreSQL refuses a change that its subscribers could not apply.  But a publication belongs to one node, and any
+ * PostgreSQL refuses a change that its subscribers could not apply.  But a publication can belong to one node, and any
  * owner of a table may be able to create one, so it must not hold up a change that has been decided.
  */
 static void

@@ -116,7 +116,9 @@ paxos_converted_kind(const ObjectAddress *object)
 	if (RELKIND_HAS_TABLE_AM(relkind) || relkind == RELKIND_PARTITIONED_TABLE)
 		return PAXOS_CONVERTED_TABLE;
 	if (relkind != RELKIND_SEQUENCE)
-		return relkind == RELKIND_VIEW ? PAXOS_CONVERTED_OBJECT : PAXOS_CONVERTED_UNSUPPORTED;
+		return relkind == RELKIND_VIEW || relkind == RELKIND_FOREIGN_TABLE
+				   ? PAXOS_CONVERTED_OBJECT
+				   : PAXOS_CONVERTED_UNSUPPORTED;
 	return is_part_of_table(object->objectId) ? PAXOS_CONVERTED_COLUMN_SEQUENCE
 											  : PAXOS_CONVERTED_OBJECT;
 }

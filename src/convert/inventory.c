@@ -3,8 +3,8 @@
  *	  The local objects of this database: what paxos_replicate_database() has to convert.
  *
  * The list is made from all of PostgreSQL's catalogs of objects, so it also has the kinds that cannot be replicated.
- * It leaves out what is part of another object, what is temporary, what an extension has brought, and publications,
- * which are local in a replicated database, too.
+ * It leaves out what is part of another object, what is temporary, and what an extension has brought.
+ * Publications stay local as long as a member has version 1.2.
  *
  * No state.
  */
@@ -15,6 +15,8 @@
 #include "catalog/namespace.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_namespace.h"
+#include "catalog/pg_publication.h"
+#include "catalog/pg_publication_rel.h"
 #include "catalog/pg_trigger.h"
 #include "utils/lsyscache.h"
 
@@ -25,14 +27,15 @@
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/deparse/query.h"
+#include "replicated/database.h"
 
 static const char *const catalogs_query =
 	"SELECT oid::text FROM pg_class WHERE relnamespace = 'pg_catalog'::regnamespace"
 	" AND relkind = 'r' AND NOT relisshared AND relname NOT IN ('pg_amop', 'pg_amproc',"
-	" 'pg_constraint', 'pg_extension', 'pg_publication', 'pg_largeobject_metadata')";
+	" 'pg_constraint', 'pg_extension', 'pg_largeobject_metadata')";
 
 /*
- * One large object stands for all.  A publication counts where it depends on columns (hooks/statement.c).
+ * One large object stands for all.  A publication that stays local counts where it depends on columns (hooks/statement.c).
  */
 static const char *const special_objects =
 	"(SELECT 'pg_largeobject'::regclass::oid, oid FROM pg_largeobject_metadata ORDER BY 2 LIMIT 1)"
@@ -80,6 +83,10 @@ is_listed(const ObjectAddress *object)
 	Oid relation;
 	int64 id;
 
+	if (object->classId == PublicationRelRelationId)
+		return !paxos_database_can_replicate_all_kinds();
+	if (object->classId == PublicationRelationId && !paxos_database_can_replicate_all_kinds())
+		return false;
 	if (!is_objectclass_supported(object->classId))
 		return true;
 	if (object->classId == NamespaceRelationId ? !is_users_schema(object->objectId)
@@ -101,7 +108,8 @@ is_listed(const ObjectAddress *object)
 	if (OidIsValid(relation) &&
 		(!is_users_schema(get_rel_namespace(relation)) ||
 		 OidIsValid(getExtensionOfObject(RelationRelationId, relation)) ||
-		 (object->classId == TriggerRelationId && get_rel_relkind(relation) != RELKIND_VIEW)))
+		 (object->classId == TriggerRelationId && get_rel_relkind(relation) != RELKIND_VIEW &&
+		  get_rel_relkind(relation) != RELKIND_FOREIGN_TABLE)))
 		return false;
 	return paxos_object_place(object, &id) == PAXOS_PLACE_LOCAL;
 }

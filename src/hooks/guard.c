@@ -266,6 +266,9 @@ name_of_nothing(ObjectType type, char *nothing)
 		case OBJECT_SCHEMA:
 		case OBJECT_EVENT_TRIGGER:
 		case OBJECT_EXTENSION:
+		case OBJECT_PUBLICATION:
+		case OBJECT_FDW:
+		case OBJECT_FOREIGN_SERVER:
 			return (Node *) makeString(nothing);
 		case OBJECT_TYPE:
 		case OBJECT_DOMAIN:

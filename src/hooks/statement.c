@@ -42,6 +42,7 @@
 #include "ddl/origin/explain.h"
 #include "ddl/origin/matview.h"
 #include "ddl/origin/object_clauses.h"
+#include "ddl/origin/object_statement.h"
 #include "ddl/origin/partition.h"
 #include "ddl/origin/split_table.h"
 #include "ddl/origin/table.h"
@@ -329,12 +330,13 @@ becomes_consensus(AlterTableStmt *stmt)
 }
 
 /*
- * A table may be published by this node; a list of its columns, or a condition over them,
+ * A local publication may have a consensus table; a list of its columns, or a condition over them,
  * would be in the way of what becomes of the columns, here alone.
  */
 static void
 check_published(List *objects)
 {
+	const char *hint = "Publish all of it, or use a replicated publication.";
 	ListCell *lc;
 
 	foreach (lc, objects)
@@ -344,21 +346,10 @@ check_published(List *objects)
 		if (t == NULL)
 			continue;
 		if (t->columns != NIL)
-			refuse_name(t->relation, "a publication with a column list", "Publish all of it.");
+			refuse_name(t->relation, "a publication with a column list", hint);
 		if (t->whereClause != NULL)
-			refuse_name(t->relation, "a publication with a row filter", "Publish all of it.");
+			refuse_name(t->relation, "a publication with a row filter", hint);
 	}
-}
-
-/* Nothing can keep a table out of such a publication. */
-static void
-notice_own_published(const CreatePublicationStmt *stmt)
-{
-	if (stmt->for_all_tables && paxos_extension_here())
-		ereport(NOTICE, (errmsg("the tables of schema \"%s\" are published, too", PAXOS_SCHEMA),
-						 errdetail("They are internal to this node, and include the log.  A "
-								   "subscriber has no such tables, so its subscription fails."),
-						 errhint("Name the tables to publish, or use FOR TABLES IN SCHEMA.")));
 }
 
 /*
@@ -586,6 +577,8 @@ paxos_changes_nothing_local(Node *parse)
 		case T_CopyStmt:     /* copy_in() looks */
 		case T_TruncateStmt: /* truncate_tables() looks */
 			return true;
+		case T_ImportForeignSchemaStmt: /* each of its tables is a statement */
+			return paxos_replicates_recent_ddl();
 		case T_ExplainStmt:
 		{
 			const CreateTableAsStmt *creation = paxos_explained_creation((ExplainStmt *) parse);
@@ -853,7 +846,6 @@ paxos_handle_statement(PaxosUtility *u)
 			notice_default_privileges(((AlterDefaultPrivilegesStmt *) parse)->action);
 			return false;
 		case T_CreatePublicationStmt:
-			notice_own_published((CreatePublicationStmt *) parse);
 			check_published(((CreatePublicationStmt *) parse)->pubobjects);
 			return false;
 		case T_AlterPublicationStmt:

@@ -38,19 +38,14 @@
 #include "tables/table.h"
 
 #define NEEDS_LIBRARY "It depends on a library that other nodes may lack."
-#define NEEDS_SERVER "Foreign servers and their credentials are local to a node."
+#define NEEDS_UPGRADE \
+	"Version 1.2 has replicated the database.  Call paxos_replicate_database() again to replicate such objects."
 
-static const struct
-{
-	NodeTag statement;
-	const char *reason;
-} rejected[] = {
-	{T_CreateAmStmt, NEEDS_LIBRARY},           {T_CreatePLangStmt, NEEDS_LIBRARY},
-	{T_CreateTransformStmt, NEEDS_LIBRARY},    {T_CreateFdwStmt, NEEDS_LIBRARY},
-	{T_SecLabelStmt, NEEDS_LIBRARY},           {T_CreateForeignServerStmt, NEEDS_SERVER},
-	{T_CreateUserMappingStmt, NEEDS_SERVER},   {T_CreateForeignTableStmt, NEEDS_SERVER},
-	{T_ImportForeignSchemaStmt, NEEDS_SERVER},
-};
+static const NodeTag need_library[] = {T_CreateAmStmt, T_CreatePLangStmt, T_CreateTransformStmt,
+									   T_SecLabelStmt};
+static const NodeTag need_upgrade[] = {T_CreateFdwStmt, T_CreateForeignServerStmt,
+									   T_CreateUserMappingStmt, T_CreateForeignTableStmt,
+									   T_ImportForeignSchemaStmt};
 
 static void
 reject(const char *what, const char *reason)
@@ -187,10 +182,15 @@ paxos_unreplicated_check(Node *stmt)
 		check_multiranges((GrantStmt *) stmt);
 	if (!paxos_utility_is_ddl(stmt) || !paxos_replicates_all_ddl())
 		return false;
-	for (int i = 0; i < lengthof(rejected); i++)
+	for (int i = 0; i < lengthof(need_library); i++)
 	{
-		if (nodeTag(stmt) == rejected[i].statement)
-			reject(CreateCommandName(stmt), rejected[i].reason);
+		if (nodeTag(stmt) == need_library[i])
+			reject(CreateCommandName(stmt), NEEDS_LIBRARY);
+	}
+	for (int i = 0; i < lengthof(need_upgrade); i++)
+	{
+		if (nodeTag(stmt) == need_upgrade[i] && !paxos_replicates_recent_ddl())
+			reject(CreateCommandName(stmt), NEEDS_UPGRADE);
 	}
 	if (IsA(stmt, DefineStmt) && ((DefineStmt *) stmt)->kind == OBJECT_TYPE)
 		reject("creating a base type", NEEDS_LIBRARY);

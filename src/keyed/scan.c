@@ -56,6 +56,7 @@
 #include "keyed/recheck.h"
 #include "keyed/scan.h"
 #include "keyed/submit.h"
+#include "replicated/database.h"
 #include "row_locks/access_method.h"
 #include "row_locks/keyed.h"
 #include "row_locks/transaction.h"
@@ -484,6 +485,11 @@ make_command(PaxosCommand *command, PaxosKeyedForm *form, Relation rel, PlanStat
 
 	if (!can_lock_rows(form, rel))
 		return NEEDS_WRITE_SET;
+
+	/* As the executor does: subscribers must be able to find the row. */
+	if ((form->verb == PAXOS_VERB_DELETE || form->sets != NIL) &&
+		paxos_database_replicates_all_kinds())
+		CheckCmdReplicaIdentity(rel, form->verb == PAXOS_VERB_DELETE ? CMD_DELETE : CMD_UPDATE);
 
 	pk = index_open(PaxosPrimaryKeyIndex(rel), AccessShareLock);
 	memset(command, 0, sizeof(*command));

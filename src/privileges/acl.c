@@ -17,6 +17,8 @@
 #include "catalog/dependency.h"
 #include "catalog/indexing.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_foreign_data_wrapper.h"
+#include "catalog/pg_foreign_server.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
@@ -70,6 +72,10 @@ paxos_acl_type(const ObjectAddress *object)
 			return OBJECT_FUNCTION;
 		case NamespaceRelationId:
 			return OBJECT_SCHEMA;
+		case ForeignDataWrapperRelationId:
+			return OBJECT_FDW;
+		case ForeignServerRelationId:
+			return OBJECT_FOREIGN_SERVER;
 		default:
 			return OBJECT_TYPE;
 	}

@@ -60,13 +60,17 @@
 	" WHERE d.classid = 'pg_class'::regclass AND d.refclassid = 'pg_class'::regclass"                      \
 	"  AND d.refobjid = $1"
 
-/* Of a schema, type or function: $1 is its OID, $2 its catalog, $3 its name in GRANT. */
-#define OBJECT_ACLS                                                            \
-	"SELECT $3, NULL::name, nspacl, nspowner, 'n'::\"char\" FROM pg_namespace" \
-	"  WHERE oid = $1 AND tableoid = $2"                                       \
-	" UNION ALL SELECT $3, NULL, typacl, typowner, 'T' FROM pg_type"           \
-	"  WHERE oid = $1 AND tableoid = $2"                                       \
-	" UNION ALL SELECT $3, NULL, proacl, proowner, 'f' FROM pg_proc"           \
+/* Of any other object: $1 is its OID, $2 its catalog, $3 its name in GRANT. */
+#define OBJECT_ACLS                                                                  \
+	"SELECT $3, NULL::name, nspacl, nspowner, 'n'::\"char\" FROM pg_namespace"       \
+	"  WHERE oid = $1 AND tableoid = $2"                                             \
+	" UNION ALL SELECT $3, NULL, typacl, typowner, 'T' FROM pg_type"                 \
+	"  WHERE oid = $1 AND tableoid = $2"                                             \
+	" UNION ALL SELECT $3, NULL, proacl, proowner, 'f' FROM pg_proc"                 \
+	"  WHERE oid = $1 AND tableoid = $2"                                             \
+	" UNION ALL SELECT $3, NULL, fdwacl, fdwowner, 'F' FROM pg_foreign_data_wrapper" \
+	"  WHERE oid = $1 AND tableoid = $2"                                             \
+	" UNION ALL SELECT $3, NULL, srvacl, srvowner, 'S' FROM pg_foreign_server"       \
 	"  WHERE oid = $1 AND tableoid = $2"
 
 const char *const paxos_grants_query = GRANTS_QUERY(RELATION_ACLS, "false");
@@ -81,8 +85,8 @@ paxos_deparse_grants(const ObjectAddress *object, bool grantors)
 {
 	Oid types[] = {OIDOID, OIDOID, TEXTOID, BOOLOID};
 	Datum args[] = {ObjectIdGetDatum(object->objectId), ObjectIdGetDatum(object->classId),
-					CStringGetTextDatum(
-						psprintf("%s %s", paxos_object_kind(object), paxos_object_name(object))),
+					CStringGetTextDatum(psprintf("%s %s", paxos_object_kind_in_grant(object),
+												 paxos_object_name(object))),
 					BoolGetDatum(grantors)};
 
 	return paxos_ddl_texts(object->classId == RelationRelationId ? GRANTS_QUERY(RELATION_ACLS, "$4")

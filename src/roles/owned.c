@@ -22,6 +22,8 @@
 #include "catalog/pg_class.h"
 #include "catalog/pg_default_acl.h"
 #include "catalog/pg_extension.h"
+#include "catalog/pg_foreign_data_wrapper.h"
+#include "catalog/pg_foreign_server.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_operator.h"
 #include "catalog/pg_policy.h"
@@ -29,6 +31,7 @@
 #include "catalog/pg_shdepend.h"
 #include "catalog/pg_statistic_ext.h"
 #include "catalog/pg_type.h"
+#include "catalog/pg_user_mapping.h"
 #include "commands/extension.h"
 #include "lib/stringinfo.h"
 #include "miscadmin.h"
@@ -224,6 +227,8 @@ kind_and_name(const FormData_pg_shdepend *d)
 	name = kept_identity(&object);
 	if (name == NULL)
 		return NULL;
+	if (paxos_object_is_recent(&object))
+		return psprintf("%s %s", paxos_object_kind(&object), paxos_object_name(&object));
 	if (d->classid == StatisticExtRelationId || d->classid == ProcedureRelationId)
 		return psprintf("%s %s", paxos_object_kind(&object), name);
 	return psprintf("%s %s", getObjectTypeDescription(&object, false), name);
@@ -264,11 +269,13 @@ revoke_default_privileges(const FormData_pg_shdepend *d)
 static void
 revoke_privileges(const FormData_pg_shdepend *d)
 {
-	const char *kind = d->classid == RelationRelationId    ? "TABLE"
-					   : d->classid == ProcedureRelationId ? "ROUTINE"
-					   : d->classid == NamespaceRelationId ? "SCHEMA"
-					   : d->classid == TypeRelationId      ? "TYPE"
-														   : NULL;
+	const char *kind = d->classid == RelationRelationId             ? "TABLE"
+					   : d->classid == ProcedureRelationId          ? "ROUTINE"
+					   : d->classid == NamespaceRelationId          ? "SCHEMA"
+					   : d->classid == TypeRelationId               ? "TYPE"
+					   : d->classid == ForeignDataWrapperRelationId ? "FOREIGN DATA WRAPPER"
+					   : d->classid == ForeignServerRelationId      ? "FOREIGN SERVER"
+																	: NULL;
 	ObjectAddress object = {d->classid, d->objid, 0};
 	char *name = kind != NULL ? kept_identity(&object) : NULL;
 
@@ -320,6 +327,14 @@ reset_default_privileges(const FormData_pg_shdepend *d)
 		paxos_ddl_run_text(sql.data);
 }
 
+/* PostgreSQL asks for no privilege on the server, so the statement runs as its owner. */
+static void
+drop_mapping(const FormData_pg_shdepend *d, const char *mapping)
+{
+	paxos_ddl_run_as(paxos_object_owner(&(ObjectAddress){d->classid, d->objid, 0}), 0,
+					 paxos_ddl_run_text, psprintf("DROP %s", mapping));
+}
+
 /* Relations come first and schemas last, so that as little as possible is left to CASCADE. */
 static int
 drop_rank(const ListCell *lc)
@@ -368,6 +383,8 @@ drop_owned(Oid role)
 
 		if (d->classid == DefaultAclRelationId)
 			reset_default_privileges(d);
+		else if (object != NULL && d->classid == UserMappingRelationId)
+			drop_mapping(d, object);
 		else if (object != NULL && d->classid != ExtensionRelationId)
 			run_on(d, psprintf("DROP %s CASCADE", object));
 	}
@@ -388,8 +405,9 @@ reassign_owned(const PaxosUtility *u, Oid role)
 		const FormData_pg_shdepend *d = lfirst(lc);
 		char *object = kind_and_name(d);
 
-		/* PostgreSQL does not reassign default privileges. */
-		if (object == NULL || d->classid == DefaultAclRelationId)
+		/* PostgreSQL does not reassign default privileges or user mappings. */
+		if (object == NULL || d->classid == DefaultAclRelationId ||
+			d->classid == UserMappingRelationId)
 			continue;
 		if (d->classid == ExtensionRelationId)
 			paxos_extension_send_owner(u, d->objid);

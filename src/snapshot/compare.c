@@ -148,9 +148,10 @@ can_meet_old_tables(const PaxosObjectPart *part, bool has_late_objects)
 	if ((is_here && paxos_object_late(&object)) ||
 		(!is_here && IsA(linitial_node(RawStmt, statements)->stmt, CreateRangeStmt)))
 		return true;
-	if (type != OBJECT_SEQUENCE && type != OBJECT_VIEW && type != OBJECT_TYPE)
+	if (type != OBJECT_SEQUENCE && type != OBJECT_VIEW && type != OBJECT_TYPE &&
+		type != OBJECT_FOREIGN_TABLE)
 		return !is_here && has_late_objects && type != OBJECT_SCHEMA && type != OBJECT_DEFACL &&
-			   type != OBJECT_EVENT_TRIGGER;
+			   type != OBJECT_EVENT_TRIGGER && !paxos_object_type_is_recent(type);
 	name = strVal(llast(castNode(List, names)));
 	nsp = get_namespace_oid(paxos_object_qualifier(type, names), true);
 	return is_other_replicated(RelationRelationId, get_relname_relid(name, nsp), part->id) ||

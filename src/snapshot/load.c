@@ -99,6 +99,7 @@
 #include "snapshot/load.h"
 #include "snapshot/objects.h"
 #include "snapshot/progress.h"
+#include "snapshot/publications.h"
 #include "snapshot/schemas.h"
 #include "snapshot/source.h"
 #include "snapshot/table.h"
@@ -707,6 +708,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	List *parts;
 	List *objects;
 	List *dropped_roles;
+	List *published;
 	List *schemas_aside = NIL;
 	PaxosSnapshotSequences sequences = {cxt};
 	bool early;
@@ -741,6 +743,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 		paxos_binding_expect_casts("");
 		paxos_impostors_begin(NULL);
 	}
+	published = paxos_publications_remember();
 	paxos_compare_names(objects);
 	paxos_extension_dependencies_remove();
 	paxos_objects_begin_load();
@@ -827,6 +830,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 						 part->altered, part->table_id));
 		IN_OWN_CONTEXT(grant_all(part));
 	}
+	paxos_publications_restore(published);
 	finish_loading(parts, objects, objects, &sequences, schemas);
 	paxos_impostors_end();
 	paxos_roles_drop(dropped_roles);

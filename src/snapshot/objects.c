@@ -31,6 +31,7 @@
 #include "catalog/pg_cast.h"
 #include "catalog/pg_conversion.h"
 #include "catalog/pg_event_trigger.h"
+#include "catalog/pg_foreign_data_wrapper.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_opclass.h"
 #include "catalog/pg_policy.h"
@@ -49,6 +50,7 @@
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
+#include "utils/rel.h"
 #include "utils/syscache.h"
 
 #include "base/error.h"
@@ -433,21 +435,25 @@ forget_rest(const ObjectAddress *object)
 	}
 }
 
-/* OWNER TO accepts only a superuser, but the owner of an event trigger can have ceased to be one. */
+/* OWNER TO accepts only a superuser, but the owner of an event trigger or a wrapper can have ceased to be one. */
 static void
-give_event_trigger(Oid trigger, Oid owner)
+give_to_former_superuser(const ObjectAddress *object, Oid owner)
 {
-	HeapTuple tuple = SearchSysCacheCopy1(EVENTTRIGGEROID, ObjectIdGetDatum(trigger));
-	Relation catalog;
+	Relation catalog = table_open(object->classId, RowExclusiveLock);
+	HeapTuple tuple = get_catalog_object_by_oid(catalog, get_object_attnum_oid(object->classId),
+												object->objectId);
+	int column = get_object_attnum_owner(object->classId);
+	Datum value = ObjectIdGetDatum(owner);
+	bool isnull = false;
 
 	if (!HeapTupleIsValid(tuple))
-		elog(ERROR, "cache lookup failed for event trigger %u", trigger);
-	((Form_pg_event_trigger) GETSTRUCT(tuple))->evtowner = owner;
-	catalog = table_open(EventTriggerRelationId, RowExclusiveLock);
-	CatalogTupleUpdate(catalog, &tuple->t_self, tuple);
+		paxos_object_is_gone();
+	CatalogTupleUpdate(
+		catalog, &tuple->t_self,
+		heap_modify_tuple_by_cols(tuple, RelationGetDescr(catalog), 1, &column, &value, &isnull));
 	table_close(catalog, RowExclusiveLock);
-	changeDependencyOnOwner(EventTriggerRelationId, trigger, owner);
-	InvokeObjectPostAlterHook(EventTriggerRelationId, trigger, 0);
+	changeDependencyOnOwner(object->classId, object->objectId, owner);
+	InvokeObjectPostAlterHook(object->classId, object->objectId, 0);
 	CommandCounterIncrement();
 	paxos_binding_check_noted();
 }
@@ -458,9 +464,10 @@ give(const PaxosObjectPart *part, const ObjectAddress *object, bool with_constra
 	List *grants = NIL;
 	ListCell *lc;
 
-	if (object->classId == EventTriggerRelationId &&
+	if ((object->classId == EventTriggerRelationId ||
+		 object->classId == ForeignDataWrapperRelationId) &&
 		!superuser_arg(paxos_ddl_role_here(part->owner)))
-		give_event_trigger(object->objectId, paxos_ddl_role_here(part->owner));
+		give_to_former_superuser(object, paxos_ddl_role_here(part->owner));
 	else if (paxos_object_has_owner(object))
 		run_rest(psprintf("ALTER %s %s OWNER TO %s", paxos_object_kind(object),
 						  paxos_object_name(object), quote_identifier(part->owner)));
@@ -560,7 +567,7 @@ provide_schema(ObjectType type, Node *name)
 static PaxosArrayName
 clear_type_name(ObjectType type, Node *name)
 {
-	if (type != OBJECT_TYPE && type != OBJECT_VIEW)
+	if (type != OBJECT_TYPE && type != OBJECT_VIEW && type != OBJECT_FOREIGN_TABLE)
 		return (PaxosArrayName){0};
 	return paxos_array_name_borrow(
 		strVal(llast(castNode(List, name))),
@@ -579,6 +586,19 @@ provide_schemas_of_partners(const DefineStmt *stmt)
 
 		if (list_length(name) == 2)
 			paxos_schema_provide(strVal(linitial(name)));
+	}
+}
+
+/* A published schema can be a local one of the source, with nothing in it. */
+static void
+provide_published_schemas(const AlterPublicationStmt *stmt)
+{
+	ListCell *lc;
+
+	foreach (lc, stmt->pubobjects)
+	{
+		if (lfirst_node(PublicationObjSpec, lc)->pubobjtype == PUBLICATIONOBJ_TABLES_IN_SCHEMA)
+			paxos_schema_provide(lfirst_node(PublicationObjSpec, lc)->name);
 	}
 }
 
@@ -638,6 +658,8 @@ create_domain(CreateDomainStmt *stmt, const char *sql)
 static void
 run_definition(Node *stmt, const PaxosObjectPart *part)
 {
+	if (IsA(stmt, AlterPublicationStmt))
+		provide_published_schemas((AlterPublicationStmt *) stmt);
 	if (IsA(stmt, DefineStmt) && ((DefineStmt *) stmt)->kind == OBJECT_OPERATOR)
 		provide_schemas_of_partners((DefineStmt *) stmt);
 	if (IsA(stmt, DefineStmt) && ((DefineStmt *) stmt)->kind == OBJECT_TSDICTIONARY)

@@ -186,7 +186,8 @@ check_new_name(const ObjectAddress *object, Node *stmt, bool checking)
 	{
 		ObjectType type = ((RenameStmt *) stmt)->renameType;
 
-		if (type == OBJECT_DOMCONSTRAINT || type == OBJECT_ATTRIBUTE || type == OBJECT_COLUMN)
+		if (type == OBJECT_DOMCONSTRAINT || type == OBJECT_TABCONSTRAINT ||
+			type == OBJECT_ATTRIBUTE || type == OBJECT_COLUMN)
 			return;
 		name = ((RenameStmt *) stmt)->newname;
 		nsp = paxos_object_schema(object);
@@ -410,7 +411,9 @@ looks_at_users(Node *stmt)
 	{
 		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
 
-		if (cmd->subtype == AT_AlterColumnType || cmd->behavior == DROP_CASCADE)
+		if (cmd->subtype == AT_AlterColumnType || cmd->behavior == DROP_CASCADE ||
+			(cmd->subtype == AT_DropColumn &&
+			 ((AlterTableStmt *) stmt)->objtype == OBJECT_FOREIGN_TABLE))
 			return true;
 	}
 	return false;
@@ -487,12 +490,31 @@ refuse_rows(Node *stmt, ErrorData *error)
 			 errdetail("%s.", error->message)));
 }
 
+/* PostgreSQL would wait for a VACUUM of the table. */
+static void
+lock_published(const AlterPublicationStmt *stmt)
+{
+	ListCell *lc;
+
+	foreach (lc, stmt->pubobjects)
+	{
+		const PublicationTable *table = lfirst_node(PublicationObjSpec, lc)->pubtable;
+
+		if (table != NULL)
+			(void) paxos_lock_for_apply(RangeVarGetRelid(table->relation, NoLock, false),
+										ShareUpdateExclusiveLock);
+	}
+}
+
 static void
 run(const PaxosDdlOp *op, Node *stmt)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	Oid user;
 	int security;
+
+	if (paxos_applying && IsA(stmt, AlterPublicationStmt))
+		lock_published((AlterPublicationStmt *) stmt);
 
 	/* A grant has a grantor; all else has been allowed where it was issued. */
 	GetUserIdAndSecContext(&user, &security);
@@ -508,6 +530,9 @@ run(const PaxosDdlOp *op, Node *stmt)
 
 		/* columns of its values: local ones have been looked for */
 		if (geterrcode() == ERRCODE_FEATURE_NOT_SUPPORTED && looks_at_users(stmt))
+			(void) paxos_err_decided();
+		if (geterrcode() == ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST && looks_at_users(stmt) &&
+			IsA(stmt, AlterTableStmt) && ((AlterTableStmt *) stmt)->objtype == OBJECT_FOREIGN_TABLE)
 			(void) paxos_err_decided();
 		if (!IsA(stmt, AlterDomainStmt) || !paxos_ddl_is_data_error())
 			PG_RE_THROW();
@@ -578,7 +603,8 @@ clear_name(ObjectType type, const char *schema, Node *name)
 	else if (type == OBJECT_SEQUENCE)
 		paxos_ddl_clear_name(RelationRelationId, strVal(llast(castNode(List, name))),
 							 paxos_ddl_schema_here(schema));
-	else if (type == OBJECT_TYPE || type == OBJECT_VIEW || type == OBJECT_MATVIEW)
+	else if (type == OBJECT_TYPE || type == OBJECT_VIEW || type == OBJECT_MATVIEW ||
+			 type == OBJECT_FOREIGN_TABLE)
 		paxos_ddl_clear_name(TypeRelationId, strVal(llast(castNode(List, name))),
 							 paxos_ddl_schema_here(schema));
 	else if (type == OBJECT_ROUTINE)
@@ -748,12 +774,16 @@ static void
 run_change(const PaxosDdlOp *op, Node *stmt, const ObjectAddress *object, bool checking)
 {
 	bool affects_users =
-		!checking && (object->classId == RelationRelationId
-						  ? IsA(stmt, RenameStmt) || IsA(stmt, ViewStmt)
-						  : changes_attributes(object, stmt) || PaxosRenamesColumn(stmt));
+		!checking &&
+		(object->classId == RelationRelationId
+			 ? IsA(stmt, ViewStmt) || IsA(stmt, RenameStmt) || paxos_changes_columns(stmt)
+			 : changes_attributes(object, stmt) || PaxosRenamesColumn(stmt));
 	List *faulty = affects_users ? paxos_loadable_faulty(object) : NIL;
+	List *statistics =
+		!checking && paxos_object_is_foreign_table(object) ? paxos_statistics_remember() : NIL;
 
 	run(op, stmt);
+	paxos_statistics_find_again(statistics);
 	if (affects_users)
 		paxos_loadable_check_columns(op, object, faulty);
 }
@@ -867,7 +897,8 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 	}
 	else if (type == OBJECT_SEQUENCE)
 		check_relation_name(nsp, strVal(llast(castNode(List, name))), checking);
-	else if (type == OBJECT_TYPE || type == OBJECT_VIEW || type == OBJECT_MATVIEW)
+	else if (type == OBJECT_TYPE || type == OBJECT_VIEW || type == OBJECT_MATVIEW ||
+			 type == OBJECT_FOREIGN_TABLE)
 		check_type_name(nsp, strVal(llast(castNode(List, name))),
 						!IsA(stmt, CreateEnumStmt) && !IsA(stmt, CreateRangeStmt) &&
 							!IsA(stmt, CreateDomainStmt),
@@ -1032,6 +1063,8 @@ change(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 
 	if (op->kind == PAXOS_DDL_ALTER_OBJECT)
 		paxos_domain_forget_simplified();
+	if (!checking && paxos_object_is_foreign_table(&object))
+		paxos_objects_purge(); /* the statistics objects of a dropped column */
 	if (!checking)
 		check_loadable(op, paxos_loadable_change(op, &object));
 	/* Whether a table takes keyed operations depends on the constraints of its domains. */

@@ -47,12 +47,15 @@
 #include "catalog/pg_conversion.h"
 #include "catalog/pg_default_acl.h"
 #include "catalog/pg_event_trigger.h"
+#include "catalog/pg_foreign_data_wrapper.h"
+#include "catalog/pg_foreign_server.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_opclass.h"
 #include "catalog/pg_operator.h"
 #include "catalog/pg_opfamily.h"
 #include "catalog/pg_policy.h"
 #include "catalog/pg_proc.h"
+#include "catalog/pg_publication.h"
 #include "catalog/pg_rewrite.h"
 #include "catalog/pg_statistic_ext.h"
 #include "catalog/pg_trigger.h"
@@ -61,8 +64,11 @@
 #include "catalog/pg_ts_parser.h"
 #include "catalog/pg_ts_template.h"
 #include "catalog/pg_type.h"
+#include "catalog/pg_user_mapping.h"
+#include "foreign/foreign.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
+#include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
@@ -321,6 +327,7 @@ static const struct
 	ObjectType type;
 	Oid class_id;
 	const char *keyword;
+	bool recent;
 } kinds[] = {
 	{OBJECT_SCHEMA, NamespaceRelationId, "SCHEMA"},
 	{OBJECT_TYPE, TypeRelationId, "TYPE"},
@@ -348,6 +355,11 @@ static const struct
 	{OBJECT_POLICY, PolicyRelationId, "POLICY"},    /* so are those without a subquery */
 	{OBJECT_EVENT_TRIGGER, EventTriggerRelationId, "EVENT TRIGGER"},
 	{OBJECT_DEFACL, DefaultAclRelationId, "DEFAULT PRIVILEGES"},
+	{OBJECT_PUBLICATION, PublicationRelationId, "PUBLICATION", .recent = true},
+	{OBJECT_FDW, ForeignDataWrapperRelationId, "FOREIGN DATA WRAPPER", .recent = true},
+	{OBJECT_FOREIGN_SERVER, ForeignServerRelationId, "SERVER", .recent = true},
+	{OBJECT_USER_MAPPING, UserMappingRelationId, "USER MAPPING", .recent = true},
+	{OBJECT_FOREIGN_TABLE, RelationRelationId, "FOREIGN TABLE", .recent = true},
 };
 
 Oid
@@ -379,6 +391,13 @@ paxos_object_is_sequence(const ObjectAddress *object)
 		   get_rel_relkind(object->objectId) == RELKIND_SEQUENCE;
 }
 
+bool
+paxos_object_is_foreign_table(const ObjectAddress *object)
+{
+	return object->classId == RelationRelationId &&
+		   get_rel_relkind(object->objectId) == RELKIND_FOREIGN_TABLE;
+}
+
 static int
 exact_type(const ObjectAddress *object)
 {
@@ -386,6 +405,8 @@ exact_type(const ObjectAddress *object)
 		return OBJECT_DOMAIN;
 	if (paxos_object_is_sequence(object))
 		return OBJECT_SEQUENCE;
+	if (paxos_object_is_foreign_table(object))
+		return OBJECT_FOREIGN_TABLE;
 	if (object->classId == RelationRelationId && paxos_is_matview(object->objectId))
 		return OBJECT_MATVIEW;
 	if (object->classId == ProcedureRelationId)
@@ -410,6 +431,32 @@ paxos_object_kind(const ObjectAddress *object)
 	}
 	elog(ERROR, "object of an unknown kind %u", object->classId);
 	return NULL;
+}
+
+const char *
+paxos_object_kind_in_grant(const ObjectAddress *object)
+{
+	if (object->classId == RelationRelationId)
+		return "TABLE";
+	return object->classId == ForeignServerRelationId ? "FOREIGN SERVER"
+													  : paxos_object_kind(object);
+}
+
+bool
+paxos_object_type_is_recent(ObjectType type)
+{
+	for (int i = 0; i < lengthof(kinds); i++)
+	{
+		if (kinds[i].type == type)
+			return kinds[i].recent;
+	}
+	return false;
+}
+
+bool
+paxos_object_is_recent(const ObjectAddress *object)
+{
+	return exact_type(object) >= 0 && paxos_object_type_is_recent((ObjectType) exact_type(object));
 }
 
 void
@@ -466,6 +513,21 @@ paxos_object_relation(const ObjectAddress *object)
 	}
 }
 
+/* No statement accepts what PostgreSQL calls its identity.  NULL if it is gone. */
+static char *
+name_of_mapping(const ObjectAddress *mapping)
+{
+	Oid role = oid_column(mapping, Anum_pg_user_mapping_umuser);
+	ForeignServer *server = GetForeignServerExtended(
+		oid_column(mapping, Anum_pg_user_mapping_umserver), FSV_MISSING_OK);
+
+	if (server == NULL)
+		return NULL;
+	return psprintf("FOR %s SERVER %s",
+					OidIsValid(role) ? quote_identifier(GetUserNameFromId(role, false)) : "PUBLIC",
+					quote_identifier(server->servername));
+}
+
 char *
 paxos_object_name(const ObjectAddress *object)
 {
@@ -478,7 +540,8 @@ paxos_object_name(const ObjectAddress *object)
 	nest_level = NewGUCNestLevel();
 	(void) set_config_option("quote_all_identifiers", "off", PGC_USERSET, PGC_S_SESSION,
 							 GUC_ACTION_SAVE, true, ERROR, false);
-	name = getObjectIdentity(object, true);
+	name = object->classId == UserMappingRelationId ? name_of_mapping(object)
+													: getObjectIdentity(object, true);
 	AtEOXact_GUC(true, nest_level);
 	if (name == NULL)
 		paxos_object_is_gone();
@@ -519,6 +582,9 @@ paxos_object_owner(const ObjectAddress *object)
 			return paxos_object_owner(&relation);
 		case CastRelationId:
 			return owner_of_cast(object);
+		case UserMappingRelationId:
+			return paxos_object_owner(&(ObjectAddress){
+				ForeignServerRelationId, oid_column(object, Anum_pg_user_mapping_umserver), 0});
 		case TSParserRelationId:
 		case TSTemplateRelationId:
 			return BOOTSTRAP_SUPERUSERID;

@@ -51,7 +51,14 @@ extern int paxos_object_type(Oid class_id);
 extern const char *paxos_object_kind(const ObjectAddress *object);
 extern char *paxos_object_name(const ObjectAddress *object);
 
-/* For a kind without an owner, the role that may drop it: a rule's is the owner of its table. */
+/* The same for GRANT and REVOKE. */
+extern const char *paxos_object_kind_in_grant(const ObjectAddress *object);
+
+/* Is it replicated only in a database that version 1.3 has replicated?  Members with 1.2 do not know these kinds. */
+extern bool paxos_object_type_is_recent(ObjectType type);
+extern bool paxos_object_is_recent(const ObjectAddress *object);
+
+/* For a kind without an owner, a role that may drop it: a rule's is the owner of its table, a user mapping's that of its server. */
 extern Oid paxos_object_owner(const ObjectAddress *object);
 
 /* Does ALTER ... OWNER TO exist for it? */
@@ -61,6 +68,7 @@ extern bool paxos_object_has_owner(const ObjectAddress *object);
 extern Oid paxos_object_relation(const ObjectAddress *object);
 
 extern bool paxos_object_is_sequence(const ObjectAddress *object);
+extern bool paxos_object_is_foreign_table(const ObjectAddress *object);
 
 /* InvalidOid: it has none, or is gone. */
 extern Oid paxos_object_schema(const ObjectAddress *object);

@@ -11,9 +11,11 @@
 #include "catalog/namespace.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_default_acl.h"
+#include "catalog/pg_user_mapping.h"
 #include "commands/defrem.h"
 #include "commands/policy.h"
 #include "commands/trigger.h"
+#include "foreign/foreign.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "parser/parse_func.h"
@@ -121,6 +123,12 @@ aggregate_name(DefineStmt *stmt)
 	return name_with_types(stmt->defnames, list_make1(base));
 }
 
+Node *
+paxos_mapping_name(RoleSpec *role, char *server)
+{
+	return (Node *) list_make2(role, makeString(server));
+}
+
 /* Sets the results of the two functions below. */
 #define NAMES(object_type, node) \
 	(*type = (object_type), *name = (Node *) (node), OidIsValid(paxos_object_class(*type)))
@@ -200,6 +208,20 @@ paxos_object_made_by(Node *stmt, ObjectType *type, Node **name)
 						 makeString(((CreateEventTrigStmt *) stmt)->trigname));
 		case T_AlterDefaultPrivilegesStmt:
 			return NAMES(OBJECT_DEFACL, stmt);
+		case T_CreatePublicationStmt:
+			return NAMES(OBJECT_PUBLICATION, makeString(((CreatePublicationStmt *) stmt)->pubname));
+		case T_CreateFdwStmt:
+			return NAMES(OBJECT_FDW, makeString(((CreateFdwStmt *) stmt)->fdwname));
+		case T_CreateForeignServerStmt:
+			return NAMES(OBJECT_FOREIGN_SERVER,
+						 makeString(((CreateForeignServerStmt *) stmt)->servername));
+		case T_CreateUserMappingStmt:
+			return NAMES(OBJECT_USER_MAPPING,
+						 paxos_mapping_name(((CreateUserMappingStmt *) stmt)->user,
+											((CreateUserMappingStmt *) stmt)->servername));
+		case T_CreateForeignTableStmt:
+			return NAMES(OBJECT_FOREIGN_TABLE,
+						 relation_name(((CreateForeignTableStmt *) stmt)->base.relation));
 		default:
 			return false;
 	}
@@ -284,6 +306,17 @@ paxos_object_changed_by(Node *stmt, ObjectType *type, Node **name)
 														 ((AlterPolicyStmt *) stmt)->policy_name));
 		case T_AlterEventTrigStmt:
 			return NAMES(OBJECT_EVENT_TRIGGER, makeString(((AlterEventTrigStmt *) stmt)->trigname));
+		case T_AlterPublicationStmt:
+			return NAMES(OBJECT_PUBLICATION, makeString(((AlterPublicationStmt *) stmt)->pubname));
+		case T_AlterFdwStmt:
+			return NAMES(OBJECT_FDW, makeString(((AlterFdwStmt *) stmt)->fdwname));
+		case T_AlterForeignServerStmt:
+			return NAMES(OBJECT_FOREIGN_SERVER,
+						 makeString(((AlterForeignServerStmt *) stmt)->servername));
+		case T_AlterUserMappingStmt:
+			return NAMES(OBJECT_USER_MAPPING,
+						 paxos_mapping_name(((AlterUserMappingStmt *) stmt)->user,
+											((AlterUserMappingStmt *) stmt)->servername));
 		case T_AlterTableStmt:
 			return switched_by((AlterTableStmt *) stmt, type, name);
 		default:
@@ -455,6 +488,18 @@ find_default_privileges(AlterDefaultPrivilegesStmt *stmt)
 						   ObjectIdGetDatum(nsp), CharGetDatum(kind));
 }
 
+static Oid
+find_mapping(const RoleSpec *spec, const char *server)
+{
+	bool for_all = spec->roletype == ROLESPEC_PUBLIC;
+	Oid role = for_all ? ACL_ID_PUBLIC : get_rolespec_oid(spec, true);
+
+	if (!for_all && !OidIsValid(role))
+		return InvalidOid;
+	return GetSysCacheOid2(USERMAPPINGUSERSERVER, Anum_pg_user_mapping_oid, ObjectIdGetDatum(role),
+						   ObjectIdGetDatum(get_foreign_server_oid(server, true)));
+}
+
 /* An operator without a function has only been named as the commutator or negator of another. */
 static Oid
 find_other(ObjectType type, Node *name)
@@ -494,6 +539,11 @@ find_oid(ObjectType type, Node *name)
 			return find_relation(castNode(List, name), RELKIND_MATVIEW);
 		case OBJECT_SEQUENCE:
 			return find_relation(castNode(List, name), RELKIND_SEQUENCE);
+		case OBJECT_FOREIGN_TABLE:
+			return find_relation(castNode(List, name), RELKIND_FOREIGN_TABLE);
+		case OBJECT_USER_MAPPING:
+			return find_mapping(linitial_node(RoleSpec, castNode(List, name)),
+								strVal(lsecond(castNode(List, name))));
 		case OBJECT_RULE:
 		case OBJECT_TRIGGER:
 		case OBJECT_POLICY:

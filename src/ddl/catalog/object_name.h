@@ -22,6 +22,8 @@ extern bool paxos_object_made_by(Node *stmt, ObjectType *type, Node **name);
 /* The same for ALTER and COMMENT, except on relations and their columns. */
 extern bool paxos_object_changed_by(Node *stmt, ObjectType *type, Node **name);
 
+extern Node *paxos_mapping_name(RoleSpec *role, char *server);
+
 /* Keeps no lock.  False: there is none, or objects of that type are never replicated. */
 extern bool paxos_object_find(ObjectType type, Node *name, ObjectAddress *object);
 

@@ -34,6 +34,9 @@
 #include "catalog/pg_opfamily.h"
 #include "catalog/pg_policy.h"
 #include "catalog/pg_proc.h"
+#include "catalog/pg_publication.h"
+#include "catalog/pg_publication_namespace.h"
+#include "catalog/pg_publication_rel.h"
 #include "catalog/pg_rewrite.h"
 #include "catalog/pg_trigger.h"
 #include "catalog/pg_ts_config.h"
@@ -83,6 +86,21 @@ paxos_is_family_member(Oid class_id)
 		   class_id == AccessMethodProcedureRelationId;
 }
 
+/* The catalog of the objects that have such members; InvalidOid if there is none. */
+static Oid
+holder_of_members(Oid class_id)
+{
+	if (class_id == PublicationRelRelationId || class_id == PublicationNamespaceRelationId)
+		return PublicationRelationId;
+	return paxos_is_family_member(class_id) ? OperatorFamilyRelationId : InvalidOid;
+}
+
+bool
+paxos_is_member(Oid class_id)
+{
+	return OidIsValid(holder_of_members(class_id));
+}
+
 bool
 paxos_is_from_of_trigger(const FormData_pg_depend *d)
 {
@@ -128,7 +146,7 @@ paxos_tables_with_triggers_from(Oid table)
 	return list_delete_oid(tables, InvalidOid);
 }
 
-/* A constraint of a table or domain, a default, a trigger, a rule, a policy, a member of an operator family: whose? */
+/* A constraint of a table or domain, a default, a trigger, a rule, a policy, a member: whose? */
 static bool
 whole_of(const ObjectAddress *part, ObjectAddress *whole)
 {
@@ -149,7 +167,7 @@ whole_of(const ObjectAddress *part, ObjectAddress *whole)
 		if (d->deptype == DEPENDENCY_INTERNAL ||
 			(attached && d->deptype == DEPENDENCY_AUTO &&
 			 (d->refclassid == RelationRelationId || d->refclassid == TypeRelationId)) ||
-			(paxos_is_family_member(part->classId) && d->refclassid == OperatorFamilyRelationId))
+			d->refclassid == holder_of_members(part->classId))
 		{
 			ObjectAddressSet(*whole, d->refclassid, d->refobjid);
 			found = true;
@@ -238,7 +256,10 @@ paxos_object_parts(const ObjectAddress *object)
 				 a->classId == TypeRelationId) ||
 				(d->deptype == DEPENDENCY_AUTO && d->classid == AttrDefaultRelationId &&
 				 get_rel_relkind(a->objectId) == RELKIND_VIEW) ||
-				(paxos_is_family_member(d->classid) && a->classId == OperatorFamilyRelationId) ||
+				(d->deptype == DEPENDENCY_AUTO &&
+				 (d->classid == AttrDefaultRelationId || d->classid == ConstraintRelationId) &&
+				 paxos_object_is_foreign_table(a)) ||
+				a->classId == holder_of_members(d->classid) ||
 				(d->deptype == DEPENDENCY_AUTO && a->classId == RelationRelationId &&
 				 get_rel_relkind(a->objectId) == RELKIND_TOASTVALUE))
 				parts = add_address(parts, d->classid, d->objid);
@@ -328,8 +349,7 @@ paxos_object_goes_with(const ObjectAddress *user, List *parts)
 	int64 id;
 
 	if (paxos_object_place(user, &id) != PAXOS_PLACE_OBJECT ||
-		(paxos_object_id(user->classId, user->objectId) != id &&
-		 !paxos_is_family_member(user->classId)))
+		(paxos_object_id(user->classId, user->objectId) != id && !paxos_is_member(user->classId)))
 		return false;
 	depend = table_open(DependRelationId, AccessShareLock);
 	scan = scan_depend(depend, false, user->classId, user->objectId);
@@ -772,10 +792,11 @@ paxos_object_check_drop(const Oid *tables, int n, bool decided, int version)
 static const char *
 kind_that_fixes_type(Oid class_id)
 {
-	return class_id == RewriteRelationId     ? "by a view or rule"
-		   : class_id == PolicyRelationId    ? "in a policy definition"
-		   : class_id == ProcedureRelationId ? "by a function or procedure"
-											 : NULL;
+	return class_id == RewriteRelationId          ? "by a view or rule"
+		   : class_id == PolicyRelationId         ? "in a policy definition"
+		   : class_id == ProcedureRelationId      ? "by a function or procedure"
+		   : class_id == PublicationRelRelationId ? "by a publication WHERE clause"
+												  : NULL;
 }
 
 static void

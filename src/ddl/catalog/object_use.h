@@ -20,9 +20,12 @@ extern List *paxos_object_parts(const ObjectAddress *object);
 
 extern List *paxos_object_uses(List *parts);
 
-/* Is it a replicated object, or a member of a replicated operator family, that is dropped with one of these without CASCADE? */
+/* Is it a replicated object, or a member of one, that is dropped with one of these without CASCADE? */
 extern bool paxos_object_goes_with(const ObjectAddress *user, List *parts);
 extern bool paxos_is_family_member(Oid class_id);
+
+/* A member of an operator family, or an entry of a publication: a part that can go while its object stays. */
+extern bool paxos_is_member(Oid class_id);
 
 /* The family of an operator class, or the replicated classes of a family: a statement about one can give members to the other. */
 extern List *paxos_object_relatives(const ObjectAddress *object);

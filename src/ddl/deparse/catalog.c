@@ -8,6 +8,9 @@
  * ALTER is sent as the difference between the properties before and after its trial run, so no form of ALTER needs
  * code of its own.
  *
+ * Some properties cannot be set again without being reset first, such as the filter of a published table.  Their query has a
+ * third column, which tells which property it is.  A fourth can have the statement that changes it in place.
+ *
  * The queries run with the search path of paxos_deparse_begin(), under which the reg* types print qualified names.
  *
  * No state.
@@ -15,15 +18,19 @@
 #include "postgres.h"
 
 #include "catalog/pg_cast.h"
+#include "catalog/pg_class.h"
 #include "catalog/pg_collation.h"
 #include "catalog/pg_conversion.h"
 #include "catalog/pg_default_acl.h"
 #include "catalog/pg_event_trigger.h"
+#include "catalog/pg_foreign_data_wrapper.h"
+#include "catalog/pg_foreign_server.h"
 #include "catalog/pg_opclass.h"
 #include "catalog/pg_operator.h"
 #include "catalog/pg_opfamily.h"
 #include "catalog/pg_policy.h"
 #include "catalog/pg_proc.h"
+#include "catalog/pg_publication.h"
 #include "catalog/pg_rewrite.h"
 #include "catalog/pg_statistic_ext.h"
 #include "catalog/pg_trigger.h"
@@ -32,6 +39,7 @@
 #include "catalog/pg_ts_parser.h"
 #include "catalog/pg_ts_template.h"
 #include "catalog/pg_type.h"
+#include "catalog/pg_user_mapping.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 
@@ -86,6 +94,28 @@
 	"SELECT format('ALTER OPERATOR FAMILY %s ADD %s', $2, item), format('ALTER OPERATOR FAMILY %s DROP %s', $2, key)" \
 	" FROM " MEMBERS("pg_opfamily", condition) " ORDER BY key COLLATE \"C\""
 
+/* An array of the options of a wrapper, server, user mapping or foreign table, with each written by a format. */
+#define EACH_OPTION(pattern, array) \
+	"(SELECT string_agg(format('" pattern "', option_name, option_value), ', ') FROM pg_options_to_table(" array "))"
+#define OPTIONS(array) "' OPTIONS (' || " EACH_OPTION("%I %L", array) " || ')'"
+
+/* A validator judges all options together, so they are one property.  Its statements are only clauses (see replace_options()). */
+#define OPTIONS_PROPERTY(array, rest) \
+	"SELECT " EACH_OPTION("ADD %I %L", array) "," EACH_OPTION("DROP %I", array) " FROM " rest
+
+#define COLUMN_TYPE \
+	"format_type(atttypid, atttypmod) || coalesce(' COLLATE ' || nullif(attcollation, typcollation)::regcollation, '')"
+#define STORAGE(code) \
+	"CASE " code " WHEN 'p' THEN 'PLAIN' WHEN 'e' THEN 'EXTERNAL' WHEN 'm' THEN 'MAIN' WHEN 'x' THEN 'EXTENDED' END"
+#define COLUMN(options) \
+	"concat(quote_ident(attname), ' ', format_type(atttypid, atttypmod)," options "," \
+	" ' COLLATE ' || nullif(attcollation, typcollation)::regcollation," \
+	" CASE WHEN attgenerated <> '' THEN format(' GENERATED ALWAYS AS (%s) %s', pg_get_expr(adbin, adrelid)," \
+	"  CASE attgenerated WHEN 's' THEN 'STORED' ELSE 'VIRTUAL' END) END)"
+#define COLUMNS \
+	"(SELECT * FROM pg_attribute WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped) a" \
+	" JOIN pg_type t ON t.oid = atttypid LEFT JOIN pg_attrdef ON (adrelid, adnum) = (attrelid, attnum)"
+
 /* ------------------------------------------------------------------
  * The kinds.  $1 is the OID of the object, and $2 its name as DROP would have it.
  * ------------------------------------------------------------------
@@ -96,6 +126,8 @@ typedef struct Kind
 	Oid class_id;
 	const char *create;
 	const char *properties;
+	const char *options; /* which CREATE includes */
+	const char *columns; /* likewise; as properties */
 } Kind;
 
 static const Kind kinds[] = {
@@ -197,8 +229,11 @@ static const Kind kinds[] = {
 	 " format('ALTER TABLE %s ENABLE RULE %I', ev_class::regclass, rulename)"
 	 " FROM pg_rewrite WHERE oid = $1 AND ev_enabled <> 'O'"},
 
-	{TriggerRelationId, /* on views only */
-	 "SELECT 'CREATE OR REPLACE' || substr(pg_get_triggerdef($1), length('CREATE') + 1)"},
+	{TriggerRelationId, /* on views and foreign tables only */
+	 "SELECT 'CREATE OR REPLACE' || substr(pg_get_triggerdef($1), length('CREATE') + 1)",
+	 "SELECT format('ALTER TABLE %s %s TRIGGER %I', tgrelid::regclass," FIRES("tgenabled") ", tgname),"
+	 " format('ALTER TABLE %s ENABLE TRIGGER %I', tgrelid::regclass, tgname)"
+	 " FROM pg_trigger WHERE oid = $1 AND tgenabled <> 'O'"},
 
 	/* PostgreSQL cannot remove a clause, so the statements that would reset them only tell them apart. */
 	{PolicyRelationId,
@@ -245,6 +280,75 @@ static const Kind kinds[] = {
 	 "   WHERE NOT option AND (grantee, privilege_type) NOT IN (SELECT grantee, privilege_type FROM has)) x,"
 	 " coalesce(nullif(grantee, 0)::regrole::text, 'PUBLIC') role"
 	 " ORDER BY pass, role COLLATE \"C\", privilege_type COLLATE \"C\", option"},
+
+	/* The options come first, because they decide whether a partitioned table can have a filter. */
+	{PublicationRelationId,
+	 "SELECT format('CREATE PUBLICATION %s%s', $2," FLAG(" FOR ALL TABLES", "puballtables") ") FROM pg_publication WHERE oid = $1",
+	 "SELECT format('ALTER PUBLICATION %s %s%s', $2, setter, clauses), 'ALTER PUBLICATION ' || $2 || resetter, setter || clauses FROM ("
+	 " SELECT 1, format('SET (publish = %L, publish_via_partition_root = %s%s)', concat_ws(', ',"
+	 FLAG("insert", "pubinsert") "," FLAG("update", "pubupdate") "," FLAG("delete", "pubdelete") ","
+	 FLAG("truncate", "pubtruncate") "), pubviaroot::text, ', publish_generated_columns = ' ||"
+	 "   CASE to_jsonb(p) ->> 'pubgencols' WHEN 's' THEN 'stored' WHEN 'n' THEN 'none' END), '', NULL"
+	 "  FROM pg_publication p WHERE oid = $1"
+	 " UNION ALL SELECT 2, 'ADD TABLES IN SCHEMA ' || pnnspid::regnamespace, '', ' DROP TABLES IN SCHEMA ' || pnnspid::regnamespace"
+	 "  FROM pg_publication_namespace WHERE pnpubid = $1"
+	 " UNION ALL SELECT 3, 'ADD TABLE ONLY ' || prrelid::regclass, concat("
+	 "   (SELECT ' (' || string_agg(quote_ident(attname), ', ' ORDER BY attnum) || ')' FROM pg_attribute"
+	 "    WHERE attrelid = prrelid AND attnum = ANY (prattrs)), ' WHERE (' || pg_get_expr(prqual, prrelid) || ')'),"
+	 "   ' DROP TABLE ONLY ' || prrelid::regclass"
+	 "  FROM pg_publication_rel WHERE prpubid = $1"
+	 ") p(pass, setter, clauses, resetter) ORDER BY pass, setter COLLATE \"C\""},
+
+	{ForeignDataWrapperRelationId,
+	 "SELECT concat('CREATE FOREIGN DATA WRAPPER ', $2," OPTIONS("fdwoptions") ") FROM pg_foreign_data_wrapper WHERE oid = $1",
+	 "SELECT format('ALTER FOREIGN DATA WRAPPER %s %s %s', $2, clause, function::regproc),"
+	 " format('ALTER FOREIGN DATA WRAPPER %s NO %s', $2, clause), clause || function"
+	 " FROM pg_foreign_data_wrapper, LATERAL (VALUES ('HANDLER', fdwhandler), ('VALIDATOR', fdwvalidator)) v(clause, function)"
+	 " WHERE oid = $1 AND function <> 0",
+	 OPTIONS_PROPERTY("fdwoptions", "pg_foreign_data_wrapper WHERE oid = $1")},
+
+	{ForeignServerRelationId,
+	 "SELECT concat('CREATE SERVER ', $2, ' TYPE ' || quote_literal(srvtype), ' FOREIGN DATA WRAPPER ',"
+	 NAME_OF("pg_foreign_data_wrapper", "srvfdw") "," OPTIONS("srvoptions") ") FROM pg_foreign_server WHERE oid = $1",
+	 "SELECT format('ALTER SERVER %s VERSION %L', $2, srvversion), format('ALTER SERVER %s VERSION NULL', $2)"
+	 " FROM pg_foreign_server WHERE oid = $1 AND srvversion IS NOT NULL",
+	 OPTIONS_PROPERTY("srvoptions", "pg_foreign_server WHERE oid = $1")},
+
+	{UserMappingRelationId,
+	 "SELECT concat('CREATE USER MAPPING ', $2," OPTIONS("umoptions") ") FROM pg_user_mapping WHERE oid = $1",
+	 NULL,
+	 OPTIONS_PROPERTY("umoptions", "pg_user_mapping WHERE oid = $1")},
+
+	/* Foreign tables only.  A column is known by its number, because one statement can drop it and add another of its name. */
+	{RelationRelationId,
+	 "SELECT format('CREATE FOREIGN TABLE %s (%s) SERVER %s%s', $2,"
+	 " (SELECT string_agg(" COLUMN(OPTIONS("attfdwoptions")) ", ', ' ORDER BY attnum) FROM " COLUMNS "),"
+	 NAME_OF("pg_foreign_server", "ftserver") "," OPTIONS("ftoptions") ") FROM pg_foreign_table WHERE ftrelid = $1",
+	 "WITH c AS (SELECT a.*, typstorage, pg_get_expr(adbin, adrelid) AS value FROM " COLUMNS "),"
+	 " k AS (SELECT oid, conname, pg_get_constraintdef(oid) AS definition FROM pg_constraint WHERE conrelid = $1 AND contype = 'c')"
+	 "SELECT setter, resetter, key || setter FROM ("
+	 " SELECT attnum, attnum::text, head || setter, head || resetter"
+	 "  FROM c, format('ALTER FOREIGN TABLE %s ALTER COLUMN %I ', $2, attname) head, LATERAL (VALUES"
+	 "   (CASE attgenerated WHEN '' THEN 'SET DEFAULT ' || value END, 'DROP DEFAULT'),"
+	 "   (" FLAG("SET NOT NULL", "attnotnull") ", 'DROP NOT NULL'),"
+	 "   ('SET STATISTICS ' || nullif(attstattarget, -1), 'SET STATISTICS -1'),"
+	 "   ('SET STORAGE ' || " STORAGE("nullif(attstorage, typstorage)") ", 'SET STORAGE ' || " STORAGE("typstorage") "),"
+	 "   ('SET (' || " EACH_OPTION("%I = %L", "attoptions") " || ')', 'RESET (' || " EACH_OPTION("%I", "attoptions") " || ')')"
+	 "  ) v(setter, resetter)"
+	 " UNION ALL SELECT 10000 + pass, definition, setter, resetter FROM k, LATERAL (VALUES"
+	 "  (1, format('ALTER FOREIGN TABLE %s ADD CONSTRAINT %I %s', $2, conname, definition),"
+	 "   format('ALTER FOREIGN TABLE %s DROP CONSTRAINT %I', $2, conname)),"
+	 "  (2, format('COMMENT ON CONSTRAINT %I ON %s IS ', conname, $2) || quote_literal(obj_description(oid, 'pg_constraint')),"
+	 "   format('COMMENT ON CONSTRAINT %I ON %s IS NULL', conname, $2))) v(pass, setter, resetter)"
+	 ") p(place, key, setter, resetter) WHERE setter IS NOT NULL ORDER BY place, setter COLLATE \"C\"",
+	 OPTIONS_PROPERTY("ftoptions", "pg_foreign_table WHERE ftrelid = $1"),
+	 "SELECT setter, resetter, attnum || key, changer FROM " COLUMNS ", format('ALTER FOREIGN TABLE %s ', $2) head,"
+	 " format('%sALTER COLUMN %I ', head, attname) alteration, LATERAL (VALUES"
+	 "  (1, head || 'ADD COLUMN ' || " COLUMN("NULL") ", format('%sDROP COLUMN %I', head, attname), '',"
+	 "   alteration || 'TYPE ' || " COLUMN_TYPE "),"
+	 "  (2, alteration || 'OPTIONS (' || " EACH_OPTION("ADD %I %L", "attfdwoptions") " || ')',"
+	 "   alteration || 'OPTIONS (' || " EACH_OPTION("DROP %I", "attfdwoptions") " || ')', attfdwoptions::text, NULL)"
+	 " ) v(pass, setter, resetter, key, changer) WHERE setter IS NOT NULL ORDER BY attnum, pass"},
 };
 
 static const char *const loose_members = FAMILY_MEMBERS("");
@@ -255,10 +359,14 @@ static const char *const loose_members = FAMILY_MEMBERS("");
  * ------------------------------------------------------------------
  */
 
+/* A text that the query does not give is empty. */
 typedef struct Property
 {
 	char *set;
-	char *reset; /* also tells which property it is */
+	char *reset;
+	char *key; /* tells which property it is; without one, 'reset' does */
+	char *change;
+	char *options_of; /* the kind and name of an object, if this is all its options */
 } Property;
 
 static const Kind *
@@ -266,6 +374,8 @@ kind_of(const ObjectAddress *object)
 {
 	if (object->classId == ProcedureRelationId &&
 		get_func_prokind(object->objectId) != PROKIND_AGGREGATE)
+		return NULL;
+	if (object->classId == RelationRelationId && !paxos_object_is_foreign_table(object))
 		return NULL;
 	for (int i = 0; i < lengthof(kinds); i++)
 	{
@@ -290,23 +400,33 @@ run(const char *query, const ObjectAddress *object)
 
 	if (name == NULL)
 		return NIL;
+	if (object->classId == UserMappingRelationId)
+		name = paxos_object_name(object);
 	args[1] = CStringGetTextDatum(name);
 	return paxos_ddl_texts(query, lengthof(args), types, args, NULL);
 }
 
+/* NIL if there is no query.  It has two to four columns. */
 static List *
 properties_of(const char *query, const ObjectAddress *object)
 {
 	List *properties = NIL;
-	List *texts =
-		run(psprintf("SELECT unnest(ARRAY[setter, resetter]) FROM (%s) p(setter, resetter)", query),
-			object);
+	List *texts;
 
-	for (int i = 0; i < list_length(texts); i += 2)
+	if (query == NULL)
+		return NIL;
+	texts = run(
+		psprintf(
+			"SELECT coalesce(text, '') FROM (SELECT unnest(ARRAY[r ->> 'f1', r ->> 'f2', r ->> 'f3', r ->> 'f4'])"
+			" FROM (SELECT to_json(ROW(p.*)) FROM (%s) p OFFSET 0) j(r)) t(text)",
+			query),
+		object);
+	for (int i = 0; i < list_length(texts); i += 4)
 	{
 		Property *property = palloc(sizeof(Property));
 
-		*property = (Property){list_nth(texts, i), list_nth(texts, i + 1)};
+		*property = (Property){list_nth(texts, i), list_nth(texts, i + 1), list_nth(texts, i + 2),
+							   list_nth(texts, i + 3)};
 		properties = lappend(properties, property);
 	}
 	return properties;
@@ -316,8 +436,21 @@ List *
 paxos_deparse_properties(const ObjectAddress *object)
 {
 	const Kind *kind = kind_of(object);
+	List *options;
 
-	return kind != NULL && kind->properties != NULL ? properties_of(kind->properties, object) : NIL;
+	if (kind == NULL)
+		return NIL;
+	options = properties_of(kind->options, object);
+	if (options != NIL)
+	{
+		Property *all = linitial(options);
+
+		all->key = "options";
+		all->options_of = psprintf("%s %s", paxos_object_kind(object), paxos_object_name(object));
+	}
+	return list_concat(
+		list_concat(properties_of(kind->columns, object), properties_of(kind->properties, object)),
+		options);
 }
 
 List *
@@ -328,6 +461,12 @@ paxos_deparse_loose_members(Oid family)
 	return properties_of(loose_members, &object);
 }
 
+static const char *
+key_of(const Property *property)
+{
+	return property->key[0] != '\0' ? property->key : property->reset;
+}
+
 static const Property *
 same_in(List *properties, const Property *property)
 {
@@ -335,7 +474,7 @@ same_in(List *properties, const Property *property)
 
 	foreach (lc, properties)
 	{
-		if (strcmp(((Property *) lfirst(lc))->reset, property->reset) == 0)
+		if (strcmp(key_of(lfirst(lc)), key_of(property)) == 0)
 			return lfirst(lc);
 	}
 	return NULL;
@@ -344,27 +483,51 @@ same_in(List *properties, const Property *property)
 static void
 append_statement(StringInfo out, const char *sql)
 {
-	appendStringInfo(out, "%s%s", out->len > 0 ? "; " : "", sql);
+	if (sql[0] != '\0')
+		appendStringInfo(out, "%s%s", out->len > 0 ? "; " : "", sql);
 }
 
-/* Setting comes first: default privileges would lose their row, and so their OID, if they had no property in between. */
+static char *
+replace_options(const Property *old, const Property *new)
+{
+	return psprintf("ALTER %s OPTIONS (%s%s%s)", new->options_of, old->reset,
+					old->reset[0] != '\0' && new->set[0] != '\0' ? ", " : "", new->set);
+}
+
+/*
+ * Properties with a key are reset first, the last one before those that it can depend on.  The others are reset last: default
+ * privileges would lose their row, and so their OID, if they had no property in between.
+ */
 void
 paxos_deparse_difference(StringInfo out, List *before, List *after)
 {
 	ListCell *lc;
 
+	for (int i = list_length(before) - 1; i >= 0; i--)
+	{
+		const Property *old = list_nth(before, i);
+
+		if (old->key[0] != '\0' && same_in(after, old) == NULL)
+			append_statement(out, old->reset);
+	}
 	foreach (lc, after)
 	{
 		const Property *new = lfirst(lc);
 		const Property *old = same_in(before, new);
 
-		if (old == NULL || strcmp(old->set, new->set) != 0)
+		if (old == NULL)
 			append_statement(out, new->set);
+		else if (strcmp(old->set, new->set) != 0)
+			append_statement(out, new->options_of != NULL  ? replace_options(old, new)
+								  : new->change[0] != '\0' ? new->change
+														   : new->set);
 	}
 	foreach (lc, before)
 	{
-		if (same_in(after, lfirst(lc)) == NULL)
-			append_statement(out, ((Property *) lfirst(lc))->reset);
+		const Property *old = lfirst(lc);
+
+		if (old->key[0] == '\0' && same_in(after, old) == NULL)
+			append_statement(out, old->reset);
 	}
 }
 
@@ -386,6 +549,6 @@ paxos_deparse_catalog_object(StringInfo out, const ObjectAddress *object)
 	paxos_deparse_difference(out, NIL,
 							 object->classId == OperatorFamilyRelationId
 								 ? paxos_deparse_loose_members(object->objectId)
-								 : paxos_deparse_properties(object));
+								 : properties_of(kind->properties, object));
 	return true;
 }

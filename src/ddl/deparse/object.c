@@ -30,6 +30,7 @@
 #include "catalog/pg_proc.h"
 #include "catalog/pg_range.h"
 #include "catalog/pg_type.h"
+#include "catalog/pg_user_mapping.h"
 #include "commands/comment.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
@@ -348,6 +349,19 @@ deparse_view_defaults(List *rest, const ObjectAddress *view)
 	return rest;
 }
 
+/* What its definition would leave out. */
+static void
+check_foreign_table(const ObjectAddress *table)
+{
+	List *reasons = paxos_ddl_texts_of(
+		"SELECT 'It takes part in partitioning or inheritance.' FROM pg_inherits WHERE $1 IN (inhrelid, inhparent)"
+		" UNION ALL SELECT 'It has an identity column.' FROM pg_attribute WHERE attrelid = $1 AND attidentity <> ''",
+		table->objectId);
+
+	if (reasons != NIL)
+		cannot(table, linitial(reasons));
+}
+
 /* ------------------------------------------------------------------
  * All of them
  * ------------------------------------------------------------------
@@ -375,6 +389,8 @@ definition_of(const ObjectAddress *object, bool exact)
 		case RelationRelationId:
 			if (paxos_object_is_sequence(object))
 				appendStringInfoString(&out, paxos_sequence_definition(object));
+			else if (paxos_deparse_catalog_object(&out, object))
+				check_foreign_table(object);
 			else
 				deparse_view(&out, object);
 			break;
@@ -415,6 +431,11 @@ paxos_sql_object_definition(PG_FUNCTION_ARGS)
 	if (paxos_object_id(object.classId, object.objectId) == 0 ||
 		getObjectIdentity(&object, true) == NULL)
 		PG_RETURN_NULL();
+
+	/* Any role may ask, and the options can have a password. */
+	if (object.classId == UserMappingRelationId)
+		PG_RETURN_TEXT_P(
+			cstring_to_text(psprintf("CREATE USER MAPPING %s", paxos_object_name(&object))));
 	PG_RETURN_TEXT_P(cstring_to_text(paxos_object_definition(&object)));
 }
 
@@ -434,7 +455,7 @@ deparse_comments(List *rest, const ObjectAddress *object)
 	{
 		ObjectAddress *part = lfirst(lc);
 
-		if (part->classId == ConstraintRelationId)
+		if (part->classId == ConstraintRelationId && object->classId == TypeRelationId)
 		{
 			text = GetComment(part->objectId, part->classId, 0);
 			if (text != NULL)
@@ -485,7 +506,7 @@ paxos_object_rest(const ObjectAddress *object, bool grantors)
 			rest = lappend(rest, psprintf("ALTER SEQUENCE %s RESTART WITH " INT64_FORMAT,
 										  paxos_object_name(object),
 										  paxos_sequence_next(object->objectId)));
-		else
+		else if (!paxos_object_is_foreign_table(object))
 			rest = deparse_view_defaults(rest, object);
 		if (paxos_is_ordered(object->objectId))
 			rest = lappend(rest, paxos_deparse_ordered(object->objectId));

@@ -40,6 +40,7 @@
 #include "catalog/pg_rewrite.h"
 #include "catalog/pg_trigger.h"
 #include "catalog/pg_type.h"
+#include "catalog/pg_user_mapping.h"
 #include "commands/defrem.h"
 #include "commands/extension.h"
 #include "miscadmin.h"
@@ -389,11 +390,12 @@ rewrites_query(const Node *stmt, const ObjectAddress *object)
 	return IsA(stmt, CreateFunctionStmt) || IsA(stmt, RuleStmt) || IsA(stmt, ViewStmt);
 }
 
-/* The two exceptions are written down from the catalogs, so they send nothing that the trial has not done. */
+/* The exceptions are written down from the catalogs, so they send nothing that the trial has not done. */
 static bool
 may_change(const Node *stmt, const ObjectAddress *object)
 {
-	return IsA(stmt, AlterDefaultPrivilegesStmt) || IsA(stmt, CreateTrigStmt) || is_owned(object);
+	return IsA(stmt, AlterDefaultPrivilegesStmt) || IsA(stmt, CreateTrigStmt) ||
+		   IsA(stmt, AlterUserMappingStmt) || is_owned(object);
 }
 
 static bool
@@ -461,7 +463,8 @@ has_taken_effect(const Node *stmt, const ObjectAddress *object)
 		return paxos_object_schema(object) ==
 			   get_namespace_oid(((const AlterObjectSchemaStmt *) stmt)->newschema, false);
 	if (IsA(stmt, RenameStmt) && rename->renameType != OBJECT_COLUMN &&
-		rename->renameType != OBJECT_ATTRIBUTE && rename->renameType != OBJECT_DOMCONSTRAINT)
+		rename->renameType != OBJECT_ATTRIBUTE && rename->renameType != OBJECT_DOMCONSTRAINT &&
+		rename->renameType != OBJECT_TABCONSTRAINT)
 		return has_name(object, rename->newname);
 	if (IsA(stmt, AlterDomainStmt) && ((const AlterDomainStmt *) stmt)->subtype == 'V')
 		return OidIsValid(get_domain_constraint_oid(object->objectId,
@@ -522,6 +525,7 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 	before.kind = paxos_object_kind(object);
 	before.name = paxos_object_name(object);
 	before.properties = paxos_deparse_properties(object);
+	before.owner = paxos_object_owner(object);
 	relation = paxos_object_relation(object);
 	initStringInfo(&sql);
 	op.kind = changes_definition(stmt) ? PAXOS_DDL_ALTER_OBJECT : PAXOS_DDL_NOTE_OBJECT;
@@ -536,6 +540,10 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 	/* From here on, a new owner makes the command fail. */
 	if (!may_change(stmt, object))
 		return try_without_privilege(u, object);
+
+	/* The command also names the tables and schemas that it removes. */
+	if (IsA(stmt, AlterPublicationStmt))
+		paxos_object_needs(&op, object);
 	if (changes_values(stmt, object))
 	{
 		op.flags |= PAXOS_DDL_VALUES;
@@ -754,9 +762,7 @@ paxos_object_grant(PaxosUtility *u, GrantStmt *stmt, List *objects)
 		paxos_object_need(&op, id);
 		appendStringInfoString(&sql, sql.len > 0 ? "; " : "");
 		paxos_deparse_privileges(&sql, stmt);
-		appendStringInfo(&sql, " ON %s %s",
-						 object->classId == RelationRelationId ? "TABLE"
-															   : paxos_object_kind(object),
+		appendStringInfo(&sql, " ON %s %s", paxos_object_kind_in_grant(object),
 						 paxos_object_name(object));
 		paxos_deparse_grantees(&sql, stmt, &roles);
 	}
@@ -810,8 +816,12 @@ check_may_drop(const ObjectAddress *object)
 	Oid nsp = paxos_object_schema(object);
 	Oid owner = paxos_object_owner(object);
 
-	/* No statement names default privileges.  They go with a schema, whose owner has been checked. */
-	if (object->classId != DefaultAclRelationId && !has_privs_of_role(GetUserId(), owner) &&
+	/*
+	 * No statement names default privileges.  They go with a schema, whose owner has been checked.  A user mapping has
+	 * rules of its own (ddl/origin/foreign_data.c).
+	 */
+	if (object->classId != DefaultAclRelationId && object->classId != UserMappingRelationId &&
+		!has_privs_of_role(GetUserId(), owner) &&
 		!(OidIsValid(nsp) && PaxosOwnsSchema(nsp, GetUserId())))
 		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 						errmsg("must be owner of %s", describe_for_owner(object))));
@@ -878,12 +888,13 @@ goes_as_a_whole(const PaxosUse *use, Oid table)
 	return use->user.classId == RewriteRelationId;
 }
 
-/* A domain outlives its constraints, a view its defaults, and a composite type its attributes. */
+/* A domain outlives its constraints, a view its defaults, and a composite type or foreign table its attributes. */
 static bool
 leaves_its_object(const ObjectAddress *user)
 {
 	return user->classId == ConstraintRelationId || user->classId == AttrDefaultRelationId ||
-		   (user->objectSubId != 0 && get_rel_relkind(user->objectId) == RELKIND_COMPOSITE_TYPE);
+		   (user->objectSubId != 0 && (get_rel_relkind(user->objectId) == RELKIND_COMPOSITE_TYPE ||
+									   paxos_object_is_foreign_table(user)));
 }
 
 static void
@@ -954,7 +965,7 @@ add_users(Going *going)
 
 			if (!paxos_object_goes_with(user, parts))
 				continue;
-			if (!paxos_is_family_member(user->classId) &&
+			if (!paxos_is_member(user->classId) &&
 				!paxos_has_address(going->objects, user->classId, user->objectId))
 				going->objects = lappend(going->objects, user);
 			uses = foreach_delete_current (uses, lc);

@@ -237,6 +237,16 @@ deparse_view(StringInfo out, AlterTableStmt *stmt, const ObjectAddress *object, 
 }
 
 static void
+deparse_foreign_table(StringInfo out, const ObjectAddress *table, const PaxosObjectBefore *before)
+{
+	paxos_deparse_difference(out, before->properties, paxos_deparse_properties(table));
+	if (paxos_object_owner(table) != before->owner)
+		appendStringInfo(out, "%sALTER FOREIGN TABLE %s OWNER TO %s", out->len > 0 ? "; " : "",
+						 before->name,
+						 quote_identifier(GetUserNameFromId(paxos_object_owner(table), false)));
+}
+
+static void
 deparse_enum(StringInfo out, AlterEnumStmt *stmt, const char *name)
 {
 	appendStringInfo(out, "ALTER TYPE %s ", name);
@@ -259,6 +269,9 @@ deparse_rename(StringInfo out, RenameStmt *stmt, const char *kind, const char *n
 	if (stmt->renameType == OBJECT_DOMCONSTRAINT)
 		appendStringInfo(out, "ALTER DOMAIN %s RENAME CONSTRAINT %s TO %s", name,
 						 quote_identifier(stmt->subname), quote_identifier(stmt->newname));
+	else if (stmt->renameType == OBJECT_TABCONSTRAINT)
+		appendStringInfo(out, "ALTER TABLE %s RENAME CONSTRAINT %s TO %s", name,
+						 quote_identifier(stmt->subname), quote_identifier(stmt->newname));
 	else if (stmt->renameType == OBJECT_COLUMN && strcmp(kind, "TYPE") != 0)
 		appendStringInfo(out, "ALTER %s %s RENAME COLUMN %s TO %s", kind, name,
 						 quote_identifier(stmt->subname), quote_identifier(stmt->newname));
@@ -278,6 +291,9 @@ deparse_comment(StringInfo out, CommentStmt *stmt, const char *kind, const char 
 	if (stmt->objtype == OBJECT_DOMCONSTRAINT)
 		appendStringInfo(out, "CONSTRAINT %s ON DOMAIN %s",
 						 quote_identifier(strVal(lsecond(castNode(List, stmt->object)))), name);
+	else if (stmt->objtype == OBJECT_TABCONSTRAINT)
+		appendStringInfo(out, "CONSTRAINT %s ON %s",
+						 quote_identifier(strVal(llast(castNode(List, stmt->object)))), name);
 	else if (stmt->objtype == OBJECT_COLUMN)
 		appendStringInfo(out, "COLUMN %s.%s", name,
 						 quote_identifier(strVal(llast(castNode(List, stmt->object)))));
@@ -350,7 +366,9 @@ paxos_deparse_object_change(StringInfo out, Node *stmt, const ObjectAddress *obj
 			deparse_domain(out, (AlterDomainStmt *) stmt, object, name);
 			break;
 		case T_AlterTableStmt:
-			if (object->classId == RelationRelationId)
+			if (paxos_object_is_foreign_table(object))
+				deparse_foreign_table(out, object, before);
+			else if (object->classId == RelationRelationId)
 				deparse_view(out, (AlterTableStmt *) stmt, object, name);
 			else if (object->classId == TypeRelationId)
 				deparse_attributes(out, (AlterTableStmt *) stmt, object, name);
@@ -369,6 +387,10 @@ paxos_deparse_object_change(StringInfo out, Node *stmt, const ObjectAddress *obj
 		case T_AlterPolicyStmt:
 		case T_AlterEventTrigStmt:
 		case T_AlterDefaultPrivilegesStmt:
+		case T_AlterPublicationStmt:
+		case T_AlterFdwStmt:
+		case T_AlterForeignServerStmt:
+		case T_AlterUserMappingStmt:
 			paxos_deparse_difference(out, before->properties, paxos_deparse_properties(object));
 			break;
 		case T_CreateFunctionStmt: /* OR REPLACE, as the next three */

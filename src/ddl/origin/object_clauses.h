@@ -20,6 +20,7 @@ typedef struct PaxosObjectBefore
 	const char *kind;
 	char *name;
 	List *properties; /* ddl/deparse/catalog.h */
+	Oid owner;
 } PaxosObjectBefore;
 
 /* As the trial left it. */

@@ -21,6 +21,7 @@
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "commands/extension.h"
+#include "ddl/origin/foreign_data.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
@@ -60,6 +61,12 @@ bool
 paxos_replicates_all_ddl(void)
 {
 	return paxos_ddl_scope >= PAXOS_DDL_ALL && !creating_extension && paxos_database_replicated();
+}
+
+bool
+paxos_replicates_recent_ddl(void)
+{
+	return paxos_replicates_all_ddl() && paxos_database_replicates_all_kinds();
 }
 
 static bool
@@ -117,11 +124,12 @@ check_drop_type(ObjectType type, const List *objects)
 	}
 }
 
-/* A view or a sequence. */
+/* A view, sequence or foreign table. */
 static bool
 is_shared_view(Oid relid, ObjectAddress *object)
 {
-	if (get_rel_relkind(relid) != RELKIND_VIEW && get_rel_relkind(relid) != RELKIND_SEQUENCE)
+	if (get_rel_relkind(relid) != RELKIND_VIEW && get_rel_relkind(relid) != RELKIND_SEQUENCE &&
+		get_rel_relkind(relid) != RELKIND_FOREIGN_TABLE)
 		return false;
 	ObjectAddressSet(*object, RelationRelationId, relid);
 	return is_shared(object);
@@ -207,7 +215,8 @@ find_subject(Node *stmt, ObjectAddress *object)
 		{
 			List *names;
 
-			if (((CommentStmt *) stmt)->objtype != OBJECT_COLUMN)
+			if (((CommentStmt *) stmt)->objtype != OBJECT_COLUMN &&
+				((CommentStmt *) stmt)->objtype != OBJECT_TABCONSTRAINT)
 				return false;
 			names = list_copy(castNode(List, ((CommentStmt *) stmt)->object));
 			names = list_truncate(names, list_length(names) - 1);
@@ -485,20 +494,43 @@ is_to_be_shared(Node *stmt, ObjectType type)
 	if (type == OBJECT_SCHEMA || type == OBJECT_TYPE || type == OBJECT_SEQUENCE ||
 		IsA(stmt, CreateFunctionStmt))
 		return paxos_ddl_scope >= PAXOS_DDL_ALL;
-	return paxos_replicates_all_ddl();
+	return paxos_object_type_is_recent(type) ? paxos_replicates_recent_ddl()
+											 : paxos_replicates_all_ddl();
 }
 
-/* IF NOT EXISTS of a collation or statistics object that exists: PostgreSQL's notice, and nothing else. */
+static bool
+has_if_not_exists(const Node *stmt)
+{
+	switch (nodeTag(stmt))
+	{
+		case T_DefineStmt:
+			return ((const DefineStmt *) stmt)->if_not_exists;
+		case T_CreateStatsStmt:
+			return ((const CreateStatsStmt *) stmt)->if_not_exists;
+		case T_CreateForeignServerStmt:
+			return ((const CreateForeignServerStmt *) stmt)->if_not_exists;
+		case T_CreateUserMappingStmt:
+			return ((const CreateUserMappingStmt *) stmt)->if_not_exists;
+		case T_CreateForeignTableStmt:
+			return ((const CreateForeignTableStmt *) stmt)->base.if_not_exists;
+		default:
+			return false;
+	}
+}
+
+/* IF NOT EXISTS with a name that is taken: PostgreSQL's notice, and nothing else. */
 static bool
 skips(PaxosUtility *u, ObjectType type, Node *name)
 {
 	Node *stmt = u->pstmt->utilityStmt;
 	ObjectAddress object;
 
-	if (!(IsA(stmt, DefineStmt) && ((DefineStmt *) stmt)->if_not_exists) &&
-		!(IsA(stmt, CreateStatsStmt) && ((CreateStatsStmt *) stmt)->if_not_exists))
+	if (!has_if_not_exists(stmt))
 		return false;
-	if (!paxos_object_find(type, name, &object))
+	if (type == OBJECT_FOREIGN_TABLE
+			? !OidIsValid(get_relname_relid(strVal(llast(castNode(List, name))),
+											paxos_object_creation_schema(type, name)))
+			: !paxos_object_find(type, name, &object))
 		return false;
 	paxos_utility_try(u);
 	return true;
@@ -688,6 +720,16 @@ statement(PaxosUtility *u, bool *done)
 			*done = paxos_object_drop(u, s, objects, NIL);
 			return true;
 		}
+		case T_DropUserMappingStmt:
+		{
+			DropUserMappingStmt *s = (DropUserMappingStmt *) stmt;
+
+			if (!find_shared(OBJECT_USER_MAPPING, paxos_mapping_name(s->user, s->servername),
+							 &object))
+				return false;
+			*done = paxos_mapping_drop(u, &object);
+			return true;
+		}
 		case T_GrantStmt:
 		{
 			GrantStmt *s = (GrantStmt *) stmt;
@@ -719,6 +761,8 @@ statement(PaxosUtility *u, bool *done)
 		return false;
 	if (IsA(stmt, AlterObjectDependsStmt))
 		paxos_object_refuse(&object, "DEPENDS ON EXTENSION", NULL);
+	if (IsA(stmt, AlterTableStmt) && paxos_object_is_foreign_table(&object))
+		paxos_foreign_table_check_alter((AlterTableStmt *) stmt, &object);
 	if (paxos_split_alter_type(u, &object))
 		return true;
 	*done = IsA(stmt, AlterSeqStmt) ? paxos_object_alter_sequence(u, &object)
@@ -807,6 +851,7 @@ may_be_about_object(Node *stmt)
 	switch (nodeTag(stmt))
 	{
 		case T_DropStmt:
+		case T_DropUserMappingStmt:
 		case T_GrantStmt:
 		case T_RenameStmt:
 		case T_AlterObjectSchemaStmt:
@@ -818,6 +863,17 @@ may_be_about_object(Node *stmt)
 			return paxos_object_made_by(stmt, &type, &name) ||
 				   paxos_object_changed_by(stmt, &type, &name);
 	}
+}
+
+/* Nothing can keep a table out of such a publication. */
+static void
+notice_own_published(const Node *stmt)
+{
+	if (IsA(stmt, CreatePublicationStmt) && ((const CreatePublicationStmt *) stmt)->for_all_tables)
+		ereport(NOTICE, (errmsg("the tables of schema \"%s\" are published, too", PAXOS_SCHEMA),
+						 errdetail("They are internal to this node, and include the log.  A "
+								   "subscriber has no such tables, so its subscription fails."),
+						 errhint("Name the tables to publish, or use FOR TABLES IN SCHEMA.")));
 }
 
 bool
@@ -833,6 +889,7 @@ paxos_object_statement(PaxosUtility *u)
 	/* what an extension brings is its own */
 	if (creating_extension || !may_be_about_object(stmt) || sets_temporary_default_privileges(stmt))
 		return false;
+	notice_own_published(stmt);
 	if (paxos_replicates_all_ddl() && find_adopted(stmt, &object))
 		paxos_ddl_until_done(u, adopt, NULL);
 	paxos_ddl_until_done(u, attempt, &ours);

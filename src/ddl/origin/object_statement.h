@@ -11,6 +11,9 @@
 /* Is the database replicated, and has the session not asked for local objects? */
 extern bool paxos_replicates_all_ddl(void);
 
+/* And does that include publications and foreign tables, which version 1.2 has left local? */
+extern bool paxos_replicates_recent_ddl(void);
+
 /* True: it has been carried out. */
 extern bool paxos_object_statement(PaxosUtility *u);
 

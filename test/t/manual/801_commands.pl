@@ -1,5 +1,5 @@
 # docs/sql-support.md classifies every command tag of PostgreSQL, and each command does what the page says:
-# it changes another node, changes none, warns, or fails with a reason.
+# it changes another node, changes none, warns, or fails with a reason.  Likewise for every catalog, by the lists below.
 use strict;
 use warnings;
 use FindBin;
@@ -21,6 +21,22 @@ for (split /\n/, PaxosCluster::Node::slurp("$FindBin::RealBin/../../../docs/sql-
 	}
 }
 
+# A replicated catalog must be seen to change on the other node, and no other may.  Extensions can fill the rejected ones.
+my %catalogs = (
+	replicated => [
+		qw(aggregate amop amproc attrdef attribute auth_members authid cast class collation constraint conversion database db_role_setting
+		  default_acl depend description enum event_trigger extension foreign_data_wrapper foreign_server foreign_table index inherits init_privs
+		  namespace opclass operator opfamily partitioned_table policy proc publication publication_namespace publication_rel range rewrite
+		  sequence shdepend shdescription statistic_ext trigger ts_config ts_config_map ts_dict ts_parser ts_template type user_mapping)
+	],
+	'local by nature' => [qw(parameter_acl replication_origin statistic statistic_ext_data subscription subscription_rel tablespace)],
+	rejected => [qw(am language largeobject largeobject_metadata seclabel shseclabel transform)]);
+my %class_of_catalog;
+for my $kind (keys %catalogs)
+{
+	$class_of_catalog{"pg_$_"} = $kind for @{ $catalogs{$kind} };
+}
+
 # The copy of pg_config that the tests use puts its own directory in front of the real path.
 my $include = qx('$PaxosCluster::BINDIR/pg_config' --includedir-server) =~ s/\n//r;
 $include =~ s{^/[^/]*}{} or die "cannot find the headers of PostgreSQL\n" until -d $include;
@@ -36,10 +52,6 @@ $c->await_followers;
 my ($n1, $n2) = $c->nodes;
 $_->sql('CREATE ROLE boss') for $c->nodes;
 $n1->sql(<<'SQL');
-CREATE FOREIGN DATA WRAPPER wrapper;
-CREATE SERVER remote FOREIGN DATA WRAPPER wrapper;
-CREATE USER MAPPING FOR PUBLIC SERVER remote;
-CREATE FOREIGN TABLE far () SERVER remote;
 CREATE LANGUAGE tongue HANDLER plpgsql_call_handler;
 CREATE TRANSFORM FOR point LANGUAGE sql (FROM SQL WITH FUNCTION prsd_lextype(internal));
 CREATE ACCESS METHOD pile TYPE TABLE HANDLER heap_tableam_handler;
@@ -51,12 +63,17 @@ $n1->sql('CREATE TABLE t (id int PRIMARY KEY, v int); ALTER TABLE t OWNER TO bos
 # Any change of a row of these tables changes the answer.
 my ($here, $there) = map { $_->session } $n1, $n2;
 my $rows = $n2->sql(<<'SQL');
-SELECT string_agg(format('SELECT xmin::text FROM %s', oid::regclass), ' UNION ALL ')
+SELECT string_agg(format('SELECT %L, xmin::text FROM %1$I', relname), ' UNION ALL ')
 FROM pg_class WHERE relnamespace = 'pg_catalog'::regnamespace AND relkind = 'r'
 SQL
-$there->query("PREPARE state AS SELECT count(*), sum(hashtext(x)) FROM ($rows UNION ALL SELECT t::text FROM t) r(x)");
+is(join(', ', grep { !$class_of_catalog{$_} } $rows =~ /FROM (\w+)/g), '', "PostgreSQL's catalogs are all classified");
+
+# Each node fills these in the background.
+$rows =~ s/FROM pg_statistic(?:_ext_data)?\b/$& WHERE false/g;
+$there->query("PREPARE state AS SELECT name, count(*), sum(hashtext(x)) FROM ($rows UNION ALL SELECT 't', t::text FROM t) r(name, x) GROUP BY 1 ORDER BY 1");
 sub state_there { return $there->query('SELECT FROM paxos_barrier(); EXECUTE state'); }
 my $state = state_there();
+my %changed;
 
 sub observe
 {
@@ -64,23 +81,40 @@ sub observe
 	my $answer = $here->query($sql);
 	my $before = $state;
 	$state = state_there();
+	my %lines;
+	$lines{$_}++ for map { split /\n/ } $before, $state;
+	$changed{s/\|.*//r} = 1 for grep { /^pg_/ && $lines{$_} == 1 } keys %lines;
 	return 'rejected' if $answer =~ /ERROR:  0A000.*(?:^DETAIL|^HINT|on consensus table)/ms && $state eq $before;
 	return $answer if $answer =~ /ERROR:/;
 	return 'replicated' if $state ne $before;
 	return $answer =~ /WARNING:.*on this node only/ ? 'local with a warning' : 'local';
 }
 
+my $address = join ', ', map { s/=(.*)/ '$1'/r } grep { /^(?:host|port|user)=/ } split ' ', $n1->conninfo;
+my ($place, $user) = ($address =~ s/,? *user '.*?'//r, $address =~ /(user '.*?')/);
+
 # A line is a statement that begins with its tag, or "tag: statements".
 while (my $line = <DATA>)
 {
 	chomp $line;
 	next if $line eq '';
+	$line =~ s/\$place/$place/;
+	$line =~ s/\$user/$user/;
 	my ($tag, $sql) = $line =~ /^([A-Z ]+): (.*)/;
 	($tag) = sort { length $b <=> length $a } grep { $line =~ /^$_\b/ } @tags if !defined $tag;
-	is(observe($sql // $line), $class_of{$tag}, $tag);
+	is(observe($sql // $line), $class_of{$tag} . ($tag eq 'CREATE DATABASE' ? ' with a warning' : ''), $tag);
 	$tried{$tag} = 1;
 }
 is(join(', ', grep { !$tried{$_} && $class_of{$_} ne 'no command' } @tags), '', 'every command has been tried');
+
+is(observe($_), 'replicated', $_)
+  for 'CREATE TYPE span AS RANGE (subtype = int)', 'CREATE TABLE whole (id serial CHECK (id > 0)) PARTITION BY LIST (id)',
+  'CREATE TABLE part PARTITION OF whole DEFAULT', q{COMMENT ON ROLE boss IS 'the boss'}, 'GRANT TEMP ON DATABASE postgres TO boss',
+  'CREATE EXTENSION pg_buffercache';
+is(observe('GRANT SET ON PARAMETER work_mem TO boss'), 'local with a warning', 'privileges on settings');
+is(join(', ', grep { !$changed{$_} } map { "pg_$_" } @{ $catalogs{replicated} }), '', 'every replicated catalog has changed on the other node');
+
+is(join(', ', grep { $class_of_catalog{$_} ne 'replicated' } sort keys %changed), '', '... and no other');
 
 # What the page says beside its tables.
 is(observe($_), 'rejected', $_) for 'CREATE TYPE base', 'SELECT lo_create(0)', q{SELECT lo_from_bytea(0, 'x')};
@@ -231,9 +265,6 @@ DROP DATABASE other
 CREATE TABLESPACE space LOCATION ''
 ALTER TABLESPACE space OWNER TO boss
 DROP TABLESPACE space
-CREATE PUBLICATION p
-ALTER PUBLICATION p ADD TABLE t
-DROP PUBLICATION p
 CREATE SUBSCRIPTION s CONNECTION '' PUBLICATION p WITH (connect = false, slot_name = NONE)
 ALTER SUBSCRIPTION s RENAME TO z
 DROP SUBSCRIPTION z
@@ -241,22 +272,27 @@ DROP SUBSCRIPTION z
 CREATE ACCESS METHOD m TYPE TABLE HANDLER heap_tableam_handler
 CREATE LANGUAGE l HANDLER plpgsql_call_handler
 CREATE TRANSFORM FOR bigint LANGUAGE sql (FROM SQL WITH FUNCTION prsd_lextype(internal))
-CREATE FOREIGN DATA WRAPPER w
 SECURITY LABEL ON TABLE t IS 'secret'
-CREATE SERVER s FOREIGN DATA WRAPPER wrapper
-CREATE USER MAPPING FOR boss SERVER remote
-CREATE FOREIGN TABLE f () SERVER remote
-IMPORT FOREIGN SCHEMA s FROM SERVER remote INTO public
 PREPARE TRANSACTION: BEGIN; TABLE t; PREPARE TRANSACTION 'p'; ROLLBACK
 
+CREATE PUBLICATION p FOR TABLES IN SCHEMA public
+ALTER PUBLICATION p SET TABLE t
+DROP PUBLICATION p
+CREATE FOREIGN DATA WRAPPER wrapper
 ALTER FOREIGN DATA WRAPPER wrapper OPTIONS (a 'b')
+DROP FOREIGN DATA WRAPPER wrapper
+CREATE EXTENSION postgres_fdw
+CREATE SERVER remote FOREIGN DATA WRAPPER postgres_fdw OPTIONS ($place, dbname 'template1')
 ALTER SERVER remote VERSION '2'
-ALTER USER MAPPING FOR PUBLIC SERVER remote OPTIONS (a 'b')
+CREATE USER MAPPING FOR PUBLIC SERVER remote
+ALTER USER MAPPING FOR PUBLIC SERVER remote OPTIONS ($user)
+IMPORT FOREIGN SCHEMA information_schema LIMIT TO (enabled_roles) FROM SERVER remote INTO public
+CREATE FOREIGN TABLE far () SERVER remote
 ALTER FOREIGN TABLE far ADD a int
-DROP FOREIGN TABLE far
+DROP FOREIGN TABLE far, enabled_roles
 DROP USER MAPPING FOR PUBLIC SERVER remote
 DROP SERVER remote
-DROP FOREIGN DATA WRAPPER wrapper
+
 ALTER LANGUAGE tongue RENAME TO speech
 DROP LANGUAGE speech
 DROP TRANSFORM FOR point LANGUAGE sql

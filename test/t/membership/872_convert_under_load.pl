@@ -45,10 +45,10 @@ $session->ask($convert);
 $n1->poll_sql("SELECT wait_event = 'PgSleep' FROM pg_stat_activity WHERE pid = $session->{pid}");
 is($n1->sql(q{INSERT INTO history (ticket) VALUES (nextval('ticket')); UPDATE account SET balance = 1 WHERE id = 1; SELECT phase FROM paxos.conversion_progress}),
 	'checking', 'writes go on while the objects are checked');
-$n1->sql('CREATE FOREIGN DATA WRAPPER late; DROP DOMAIN replaced');
+$n1->sql('CREATE LANGUAGE late HANDLER plpgsql_call_handler; DROP DOMAIN replaced');
 $brake->query('ROLLBACK');
 like($session->answer, qr/0A000.*1 obstacle/, 'DDL meanwhile is checked, too');
-$n1->sql('DROP SCHEMA pause CASCADE; DROP FOREIGN DATA WRAPPER late');
+$n1->sql('DROP SCHEMA pause CASCADE; DROP LANGUAGE late');
 
 my $pgbench = fork() // die "fork: $!\n";
 if (!$pgbench)

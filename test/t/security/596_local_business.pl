@@ -11,9 +11,9 @@ $n1->sql('CREATE ROLE app LOGIN; GRANT CREATE ON DATABASE postgres TO app; SELEC
 $n1->sql('GRANT CREATE ON SCHEMA public TO app');
 $n1->sql('CREATE TABLE bag (v int); INSERT INTO bag VALUES (1), (2); CREATE TABLE t (id int PRIMARY KEY, u int UNIQUE)', %app);
 
-# ---- a publication of a table without a replica identity ----
+# ---- a local publication of a table without a replica identity ----
 
-$n2->sql('CREATE PUBLICATION p FOR TABLE bag', %app);
+$n2->sql('SET paxos.ddl = tables; CREATE PUBLICATION p FOR TABLE bag', %app);
 $n1->sql('UPDATE bag SET v = 3 WHERE v = 1; DELETE FROM bag WHERE v = 2', %app);
 is($c->same_everywhere('TABLE bag', 'a published table'), 3, 'its changes are applied');
 like($n2->log_since(0), qr/published table "bag" was changed without a replica identity/, 'with a warning');
@@ -47,7 +47,7 @@ COPY a (id) TO STDOUT;
 SELECT xmin::text::bigint < txid_current() FROM a;
 SELECT nextval('s'), setval('s', 5), nextval('s'), pg_try_advisory_lock(1), lo_unlink(lo_create(0));
 SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid();
-ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO PUBLIC; ALTER ROLE app SET jit = off;
+ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO PUBLIC; ALTER ROLE app IN DATABASE other SET jit = off;
 SELECT string_agg(DISTINCT amname, ' ') FROM pg_class JOIN pg_am m ON m.oid = relam WHERE relkind = 'r';
 VACUUM a; DROP SCHEMA paxos, public CASCADE; CREATE SCHEMA public; DISCARD ALL;
 END

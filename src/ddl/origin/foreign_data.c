@@ -1,0 +1,82 @@
+/*
+ * foreign_data.c
+ *	  The statements about replicated foreign tables and user mappings that differ from those about other objects.
+ *
+ * Wrappers, servers, user mappings and foreign tables are objects like any other (ddl/catalog/object.c).  No node stores
+ * rows for a foreign table, so ALTER TABLE only changes its properties.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "catalog/pg_class.h"
+#include "utils/lsyscache.h"
+
+#include "ddl/catalog/cascade.h"
+#include "ddl/origin/foreign_data.h"
+#include "ddl/origin/object.h"
+#include "ddl/origin/object_clauses.h"
+#include "ddl/origin/retry.h"
+
+static void
+check_cascade(const ObjectAddress *table, const char *name)
+{
+	ObjectAddress column = {RelationRelationId, table->objectId, get_attnum(table->objectId, name)};
+
+	if (column.objectSubId > 0 && paxos_cascade_from(list_make1(&column)) != NIL)
+		paxos_object_refuse(table, "DROP COLUMN ... CASCADE",
+							"Drop the objects that depend on the column first.");
+}
+
+void
+paxos_foreign_table_check_alter(const AlterTableStmt *stmt, const ObjectAddress *table)
+{
+	ListCell *lc;
+
+	foreach (lc, stmt->cmds)
+	{
+		const AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
+
+		switch (cmd->subtype)
+		{
+			case AT_DropColumn:
+				if (cmd->behavior == DROP_CASCADE)
+					check_cascade(table, cmd->name);
+				break;
+			case AT_AddColumn:
+			case AT_AlterColumnType:
+			case AT_ColumnDefault:
+			case AT_SetNotNull:
+			case AT_DropNotNull:
+			case AT_SetStatistics:
+			case AT_SetStorage:
+			case AT_SetOptions:
+			case AT_ResetOptions:
+			case AT_AlterColumnGenericOptions:
+			case AT_GenericOptions:
+			case AT_AddConstraint:
+			case AT_ValidateConstraint:
+			case AT_DropConstraint:
+			case AT_ChangeOwner:
+			case AT_DropOids: /* which does nothing */
+				break;
+			default:
+				paxos_object_refuse(table, "this form of ALTER FOREIGN TABLE", NULL);
+		}
+	}
+}
+
+/* PostgreSQL checks the privileges in a trial, because the mapped role may drop it, too. */
+bool
+paxos_mapping_drop(PaxosUtility *u, ObjectAddress *mapping)
+{
+	DropStmt drop = {
+		.type = T_DropStmt, .removeType = OBJECT_USER_MAPPING, .behavior = DROP_RESTRICT};
+	PaxosUtility trial = *u;
+
+	((DropUserMappingStmt *) paxos_utility_copy(&trial))->missing_ok = false;
+	if (!paxos_ddl_lock_before_trial(mapping))
+		return false;
+	paxos_utility_try(&trial);
+	return paxos_object_drop(u, &drop, list_make1(mapping), NIL);
+}
