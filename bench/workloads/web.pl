@@ -7,6 +7,7 @@ use PaxosCluster;
 my $RTT_MS = $ENV{RTT_MS} // 20;
 my $TURNS = $ENV{TURNS} // 3;
 my $SECONDS = $ENV{SECONDS_EACH} // 3;
+my $THINK_MS = $ENV{THINK_MS} // 0;
 my $ROWS = 20_000;
 my $OWN_ROWS = 4;
 my @KINDS = qw(SELECT INSERT UPDATE COMMIT);
@@ -34,6 +35,7 @@ my $transaction = <<'SQL';
 \set account random(:first, :last)
 \set topic random(:first, :last)
 \set other random(1, :rows)
+\sleep :think ms
 BEGIN;
 SELECT * FROM account WHERE id = :account;
 SELECT * FROM topic WHERE id = :topic;
@@ -82,7 +84,7 @@ sub start_client
 	my ($first, $last) = @{ { new => [ 1, $ROWS ], own => [ $own + 1, $own + $OWN_ROWS ], shared => [ 1, 3 * $OWN_ROWS ] }->{$rows} };
 	local $ENV{PGOPTIONS} = "-c search_path=$sequences -c paxos.read_consistency=$reads";
 	open my $output, '-|', "$PaxosCluster::BINDIR/pgbench", qw(-n -r -M extended -T), $seconds, '-f', $script,
-	  "-Dfirst=$first", "-Dlast=$last", "-Drows=$ROWS", $node->conninfo
+	  "-Dfirst=$first", "-Dlast=$last", "-Drows=$ROWS", "-Dthink=$THINK_MS", $node->conninfo
 	  or die "pgbench: $!\n";
 	return $output;
 }

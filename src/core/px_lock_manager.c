@@ -16,6 +16,10 @@
  * names the rows that are locked when it grants the implicit lock, and later ones are marked by their inquiries.  Marks
  * are bits that many rows share, and are cleared only when the node has no implicit lock.  A needless one costs a request.
  *
+ * A node can *keep* a lock (px_lock_keep.c), and grant *private* locks under it that the manager does not know of.
+ * Invariant: each private lock is included in a kept lock that the manager knows.  So before a node gives a kept lock
+ * back, it reports the private ones.  That waits for no transaction, so a kept lock is never part of a deadlock.
+ *
  * Nothing is durable, and nothing needs to be.  Locks make transactions wait; certification (px_window.c) keeps
  * the data right.
  *
@@ -23,12 +27,18 @@
  */
 #include <string.h>
 
+#include "px_lock_keep.h"
 #include "px_lock_manager.h"
+#include "px_table.h"
 
 /* A call produces at most two actions for each lock, a question and an answer, and these. */
 #define MARK_ACTIONS(capacity) ((capacity) / 4)
 #define OTHER_ACTIONS (PX_MAX_MEMBERS * (PX_MAX_MEMBERS + 4))
-#define MOST_ACTIONS(capacity) (2 * (capacity) + MARK_ACTIONS(capacity) + OTHER_ACTIONS)
+#define MOST_ACTIONS(capacity) \
+	(2 * (capacity) + PX_LOCK_KEPT_ROOM(capacity) + MARK_ACTIONS(capacity) + OTHER_ACTIONS)
+
+/* The manager must have room for the private locks of all nodes, so few of them are unreserved. */
+#define UNRESERVED_PRIVATE(capacity) ((capacity) / 32)
 
 /* All links are tried once in an election timeout, and a failure shows within another. */
 #define BAD_LINK_TIMEOUTS 3
@@ -87,7 +97,7 @@ struct px_locks
 
 	uint32_t n_actions;
 	uint32_t n_taken;
-	px_lock_table table; /* followed by its entries, the actions, the inquiries, and the marks */
+	px_lock_table table; /* followed by its entries, actions, inquiries, marks, and keep */
 };
 
 static px_lock_action *
@@ -108,12 +118,18 @@ marks(px_locks *l)
 	return (uint8_t *) (inquiries(l) + l->table.capacity);
 }
 
+static px_lock_keep *
+keep(px_locks *l)
+{
+	return (px_lock_keep *) (marks(l) + MARK_BYTES(l->table.capacity));
+}
+
 size_t
 px_locks_bytes(uint32_t capacity)
 {
 	return offsetof(px_locks, table) + px_lock_table_bytes(capacity) +
 		   sizeof(px_lock_action) * MOST_ACTIONS(capacity) + sizeof(px_lock_message) * capacity +
-		   MARK_BYTES(capacity);
+		   MARK_BYTES(capacity) + px_lock_keep_bytes(capacity);
 }
 
 px_locks *
@@ -125,6 +141,7 @@ px_locks_init(void *memory, uint32_t capacity, px_node self, uint64_t instance, 
 	l->self = l->roster.self = self;
 	l->instance = l->last_id = l->random = instance;
 	px_lock_table_init(&l->table, capacity, secret);
+	px_lock_keep_init(keep(l), capacity);
 	return l;
 }
 
@@ -253,11 +270,18 @@ has_all_reports(const px_locks *l)
 }
 
 static bool
-may_grant(px_locks *l)
+is_confirmed(const px_locks *l)
 {
 	/* During an election only the former leader knows that its appointment is void. */
 	bool same_leader = l->leader != 0 ? l->leader == l->appointed_by : l->appointed_by != l->self;
-	bool confirmed = same_leader && l->now < l->roster.valid_until;
+
+	return same_leader && l->now < l->roster.valid_until;
+}
+
+static bool
+may_grant(px_locks *l)
+{
+	bool confirmed = is_confirmed(l);
 
 	l->suspended |= !confirmed;
 	return confirmed && has_all_reports(l);
@@ -338,7 +362,7 @@ inquire_or_grant(px_locks *l, px_lock_ref ref)
 
 	if (about == 0)
 	{
-		px_lock_grant(&l->table, ref);
+		px_lock_grant(&l->table, request, 0);
 		if (request->scope == PX_LOCK_IMPLICIT)
 			answer_with_marks(l, request);
 		else
@@ -347,12 +371,55 @@ inquire_or_grant(px_locks *l, px_lock_ref ref)
 	}
 	question = *px_lock_at(&l->table, about);
 	question.key = request->key;
-	question.modes = (uint8_t) px_lock_conflicting(request->modes);
+
+	/* A node that runs release 1.2 would reject the mode. */
+	question.modes =
+		(uint8_t) (px_lock_conflicting(request->modes) & (question.modes | ~PX_LOCK_DRAWN));
 	question.slot = request->slot = ++l->last_probe;
 	if (question.node == l->self)
 		keep_inquiry(l, &question);
 	else
 		act(l, PX_LOCK_SEND, question.node, PX_LOCK_MSG_INQUIRE, &question);
+}
+
+/* A request to keep a lock never waits. */
+static void
+decide_kept(px_locks *l, px_lock_ref ref)
+{
+	px_lock *request = px_lock_at(&l->table, ref);
+
+	if (px_lock_keep_is_free(&l->table, ref))
+		px_lock_grant(&l->table, request, 0);
+	else
+	{
+		request->state = PX_LOCK_BUSY;
+		px_lock_keep_discourage(keep(l), &l->table, request);
+	}
+	answer(l, request);
+}
+
+/* Returns whether a kept lock blocks the request.  None is granted while the request waits, so once is enough. */
+static bool
+recall_blockers(px_locks *l, const px_lock *request)
+{
+	bool any = false;
+
+	for (px_lock_ref r = 0;
+		 l->table.n_kept > 0 && (r = px_lock_next_of_key(&l->table, request->key, r)) != 0;)
+	{
+		px_lock *kept = px_lock_at(&l->table, r);
+
+		if (!px_lock_is_kept(kept) || kept->state != PX_LOCK_GRANTED ||
+			!px_lock_blocks(kept, request))
+			continue;
+		any = true;
+		if ((kept->flags & PX_LOCK_RECALLED) != 0)
+			continue;
+		kept->flags |= PX_LOCK_RECALLED;
+		px_lock_keep_discourage(keep(l), &l->table, kept);
+		act(l, PX_LOCK_REPLY, kept->node, PX_LOCK_MSG_RECALL, kept);
+	}
+	return any;
 }
 
 /* Returns whether it has granted the lock. */
@@ -363,9 +430,12 @@ decide_one(px_locks *l, px_lock_ref ref)
 
 	if (!may_grant(l) || lock->state != PX_LOCK_WAITING || px_lock_is_taken(&l->table, ref))
 		return false;
-	if (px_lock_is_free(&l->table, ref))
+	if (px_lock_is_kept(lock))
+		decide_kept(l, ref);
+	else if (px_lock_is_free(&l->table, ref))
 		inquire_or_grant(l, ref);
-	else if ((lock->flags & PX_LOCK_NOWAIT) != 0 && lock->slot == 0)
+	else if (!recall_blockers(l, lock) && (lock->flags & PX_LOCK_NOWAIT) != 0 && lock->slot == 0 &&
+			 !px_lock_awaits_intent(&l->table, ref))
 		refuse_or_probe(l, ref, 0);
 	return lock->state == PX_LOCK_GRANTED;
 }
@@ -443,7 +513,7 @@ count_report(px_locks *l, px_slot committed)
 	decide_all(l);
 }
 
-/* Returns how many there were. */
+/* Returns how many of them were not private. */
 static uint32_t
 remove_locks(px_locks *l, px_node node, uint32_t owner, uint64_t from_id, px_slot committed)
 {
@@ -460,10 +530,11 @@ remove_locks(px_locks *l, px_node node, uint32_t owner, uint64_t from_id, px_slo
 		if (px_lock_at(&l->table, r)->state == PX_LOCK_WAITING)
 			px_lock_at(&l->table, r)->state = PX_LOCK_BUSY;
 	}
-	for (; ref != 0 && px_lock_at(&l->table, ref)->id >= from_id; n++)
+	while (ref != 0 && px_lock_at(&l->table, ref)->id >= from_id)
 	{
 		uint64_t key = px_lock_at(&l->table, ref)->key;
 
+		n += (px_lock_at(&l->table, ref)->flags & PX_LOCK_PRIVATE) == 0;
 		l->own_implicit -= node == l->self && px_lock_at(&l->table, ref)->scope == PX_LOCK_IMPLICIT;
 		px_lock_remove(&l->table, ref, committed);
 		decide_key(l, key);
@@ -481,6 +552,8 @@ add_remote(px_locks *l, px_node from, px_lock lock)
 
 	lock.node = from;
 	lock.slot = 0;
+	if (lock.state == PX_LOCK_WAITING && !px_lock_is_kept(&lock))
+		lock.flags |= px_lock_keep_advise(keep(l), &l->table, &lock);
 	ref = px_lock_add(&l->table, &lock);
 	if (ref != 0)
 		decide(l, ref);
@@ -549,6 +622,141 @@ px_locks_answer_inquiry(px_locks *l, px_lock_message inquiry, bool held)
 		tell_manager(l, PX_LOCK_MSG_INQUIRED, &inquiry.lock);
 }
 
+/* ---- kept locks, on a node that is not the manager ---- */
+
+static void
+report_private(px_locks *l, const px_lock *kept)
+{
+	px_lock_table *t = &l->table;
+	bool any_key = kept->scope == PX_LOCK_TABLE;
+
+	for (px_lock_ref r = 0;
+		 (r = any_key ? px_lock_next(t, r) : px_lock_next_of_key(t, kept->key, r)) != 0;)
+	{
+		px_lock *lock = px_lock_at(t, r);
+
+		if ((lock->flags & PX_LOCK_PRIVATE) == 0 || !px_lock_keep_includes(kept, lock))
+			continue;
+		lock->flags &= (uint8_t) ~PX_LOCK_PRIVATE;
+		tell_manager(l, PX_LOCK_MSG_LOCK, lock);
+	}
+}
+
+/* The release stands for those of all private locks, so it names the node's last commit. */
+static void
+give_back(px_locks *l, uint32_t keeper)
+{
+	px_lock_ref ref = px_lock_next_of_owner(&l->table, l->self, keeper, 0);
+
+	*px_lock_keep_used_at(keep(l), keeper) = 0;
+	if (ref == 0)
+		return;
+	report_private(l, px_lock_at(&l->table, ref));
+	px_locks_release(l, keeper, 0, l->committed);
+}
+
+/* A recall can overtake the grant, and can be about a lock that has been given back. */
+static void
+take_recall(px_locks *l, const px_lock *named)
+{
+	px_lock_ref ref = px_lock_next_of_owner(&l->table, l->self, named->owner, 0);
+
+	if (ref != 0 && px_lock_is_kept(named) && px_lock_at(&l->table, ref)->id == named->id)
+		give_back(l, named->owner);
+}
+
+/* The others would have to wait for the answers of a slow node, or for the failure of one that stops. */
+static bool
+may_keep(const px_locks *l)
+{
+	return !l->draining && px_roster_get(&l->roster, l->self, l->now).grade == PX_FIT;
+}
+
+static void
+give_back_unused(px_locks *l)
+{
+	px_usec limit_us = may_keep(l) ? PX_KEEP_US : 0;
+
+	for (uint32_t i = 0; !manages(l) && l->table.n_kept > 0 && i < keep(l)->n_places; i++)
+	{
+		px_usec used_at = *px_lock_keep_used_at(keep(l), PX_LOCK_KEEPER + i);
+
+		if (used_at != 0 && used_at + limit_us <= l->now)
+			give_back(l, PX_LOCK_KEEPER + i);
+	}
+}
+
+static void
+ask_to_keep(px_locks *l, const px_lock *row, px_lock_scope scope)
+{
+	px_lock lock = {.key = scope == PX_LOCK_ROW ? row->key : px_key_any(row->table),
+					.table = row->table,
+					.node = l->self,
+					.modes = row->modes,
+					.scope = (uint8_t) scope};
+
+	if (!may_keep(l) || px_lock_keep_find(&l->table, &lock, PX_LOCK_GRANTED) != 0 ||
+		px_lock_keep_find(&l->table, &lock, PX_LOCK_WAITING) != 0)
+		return;
+	lock.owner = px_lock_keep_next_owner(keep(l));
+	give_back(l, lock.owner);
+	lock.id = ++l->last_id;
+	if (px_lock_add(&l->table, &lock) == 0)
+		return;
+	*px_lock_keep_used_at(keep(l), lock.owner) = l->now;
+	tell_manager(l, PX_LOCK_MSG_LOCK, &lock);
+}
+
+static void
+follow_advice(px_locks *l, const px_lock *granted)
+{
+	if ((granted->flags & PX_LOCK_KEEP_TABLE) != 0)
+		ask_to_keep(l, granted, PX_LOCK_TABLE);
+	else if ((granted->flags & PX_LOCK_KEEP_ROW) != 0)
+	{
+		ask_to_keep(l, granted, PX_LOCK_INTENT);
+		ask_to_keep(l, granted, PX_LOCK_ROW);
+	}
+}
+
+/* Keyed operations are left to the manager, because they conflict with the transactions of their own node. */
+static bool
+grant_privately(px_locks *l, px_lock_ref ref)
+{
+	px_lock_table *t = &l->table;
+	px_lock *lock = px_lock_at(t, ref);
+	px_lock_ref kept;
+
+	if (t->n_kept == 0 || manages(l) || !is_confirmed(l) || (lock->flags & PX_LOCK_KEYED) != 0 ||
+		((lock->flags & PX_LOCK_RESERVED) == 0 &&
+		 t->unreserved > UNRESERVED_PRIVATE(t->capacity)) ||
+		px_lock_awaits_intent(t, ref) || (kept = px_lock_keep_find(t, lock, PX_LOCK_GRANTED)) == 0)
+		return false;
+	px_lock_grant(t, lock, px_lock_at(t, kept)->slot);
+	lock->flags |= PX_LOCK_PRIVATE;
+	*px_lock_keep_used_at(keep(l), px_lock_at(t, kept)->owner) = l->now;
+	return true;
+}
+
+/* They end with their epoch, whose report includes the private locks. */
+static void
+forget_kept(px_locks *l)
+{
+	for (px_lock_ref ref = 0; (ref = px_lock_next(&l->table, ref)) != 0;)
+	{
+		px_lock *lock = px_lock_at(&l->table, ref);
+
+		lock->flags &= (uint8_t) ~PX_LOCK_PRIVATE;
+		if (!px_lock_is_kept(lock))
+			continue;
+		if (lock->node == l->self)
+			*px_lock_keep_used_at(keep(l), lock->owner) = 0;
+		px_lock_remove(&l->table, ref, 0);
+	}
+}
+
+/* ---- epochs and answers ---- */
+
 /* Oldest first, because the manager relies on the order of each owner's locks. */
 static void
 report_owner(px_locks *l, uint32_t owner)
@@ -569,6 +777,26 @@ report_owner(px_locks *l, uint32_t owner)
 		actions(l)[i].message.count = ++count;
 }
 
+/* The answer about an intent lock may have been overtaken or lost.  Its rows must not be held before it. */
+static void
+withdraw_early_rows(px_locks *l)
+{
+	for (px_lock_ref ref = 0; (ref = px_lock_next(&l->table, ref)) != 0;)
+	{
+		const px_lock *intent = px_lock_at(&l->table, ref);
+
+		if (intent->scope != PX_LOCK_INTENT || intent->state != PX_LOCK_WAITING ||
+			(intent->flags & PX_LOCK_NOWAIT) != 0)
+			continue;
+		for (px_lock_ref r = 0;
+			 (r = px_lock_next_of_owner(&l->table, intent->node, intent->owner, r)) != ref;)
+		{
+			if (px_lock_at(&l->table, r)->state == PX_LOCK_GRANTED)
+				px_lock_at(&l->table, r)->state = PX_LOCK_WAITING;
+		}
+	}
+}
+
 static void
 enter_epoch(px_locks *l, const px_lock_epoch *epoch, bool member)
 {
@@ -578,6 +806,8 @@ enter_epoch(px_locks *l, const px_lock_epoch *epoch, bool member)
 	l->sent = 0;
 	l->n_reported = l->n_senders = 0;
 	l->n_inquiries = 0;
+	forget_kept(l);
+	withdraw_early_rows(l);
 	for (px_lock_ref ref = 0; (ref = px_lock_next(&l->table, ref)) != 0;)
 	{
 		px_lock *lock = px_lock_at(&l->table, ref);
@@ -636,9 +866,17 @@ take_answer(px_locks *l, const px_lock *decided, uint32_t n_marks)
 	if (lock->slot < n_marks)
 		memset(marks(l), 0xff, MARK_BYTES(l->table.capacity));
 	lock->state = decided->state;
-	lock->slot = decided->slot;
 	l->committed = px_max64(l->committed, decided->slot);
-	answer(l, lock);
+
+	/* The manager does not know what has been committed under private locks. */
+	if (lock->state == PX_LOCK_GRANTED)
+		px_lock_grant(&l->table, lock, decided->slot);
+	if (!px_lock_is_kept(lock))
+		answer(l, lock);
+	if (lock->state == PX_LOCK_GRANTED)
+		follow_advice(l, decided);
+	else if (px_lock_is_kept(lock))
+		give_back(l, lock->owner);
 }
 
 /* ---- between a node and the leader ---- */
@@ -744,6 +982,9 @@ px_locks_receive(px_locks *l, px_node from, const px_lock_message *m)
 		case PX_LOCK_MSG_INQUIRE:
 			if (order == 0)
 				keep_inquiry(l, &m->lock);
+			break;
+		case PX_LOCK_MSG_RECALL:
+			take_recall(l, &m->lock);
 			break;
 		case PX_LOCK_MSG_PROBE:
 			if (order == 0)
@@ -855,6 +1096,7 @@ px_locks_tick(px_locks *l, const px_lock_view *view)
 	if (l->confirmed_at == 0)
 		return l->tick_at;
 	confirm(l, l->confirmed_at);
+	give_back_unused(l);
 	call(l, view);
 
 	if (view->leader == l->self)
@@ -883,7 +1125,11 @@ px_locks_request(px_locks *l, const px_lock *request)
 	if (lock.scope == PX_LOCK_IMPLICIT && l->own_implicit++ == 0)
 		memset(marks(l), 0, MARK_BYTES(l->table.capacity));
 	px_locks_activate(l);
+	if (grant_privately(l, ref))
+		return lock.id;
 	l->requests++;
+	if (manages(l))
+		(void) px_lock_keep_advise(keep(l), &l->table, &lock);
 	tell_manager(l, PX_LOCK_MSG_LOCK, &lock);
 	decide(l, ref);
 	return lock.id;

@@ -44,7 +44,7 @@ owner_chain(px_lock_table *t, px_node node, uint32_t owner)
 size_t
 px_lock_table_bytes(uint32_t capacity)
 {
-	return sizeof(px_lock_table) + sizeof(px_lock_entry) * capacity;
+	return sizeof(px_lock_table) + sizeof(px_lock_entry) * (capacity + PX_LOCK_KEPT_ROOM(capacity));
 }
 
 void
@@ -73,10 +73,22 @@ has_room(const px_lock_table *t, const px_lock *lock)
 {
 	bool stays_on_row = lock->scope == PX_LOCK_ROW && (lock->flags & PX_LOCK_BRIEF) == 0;
 
+	if (px_lock_is_kept(lock))
+		return t->n_kept < PX_LOCK_KEPT_ROOM(t->capacity);
 	if (t->used == t->capacity)
 		return false;
 	return (lock->flags & PX_LOCK_RESERVED) != 0 || lock->state == PX_LOCK_GRANTED ||
 		   t->unreserved < t->capacity / 2 + (stays_on_row ? 0 : t->capacity / 16);
+}
+
+static void
+count(px_lock_table *t, const px_lock *lock, uint32_t by)
+{
+	*(px_lock_is_kept(lock) ? &t->n_kept : &t->used) += by;
+	if (!px_lock_is_kept(lock) && (lock->flags & PX_LOCK_RESERVED) == 0)
+		t->unreserved += by;
+	if (lock->scope == PX_LOCK_IMPLICIT)
+		t->n_implicit += by;
 }
 
 px_lock_ref
@@ -93,9 +105,12 @@ px_lock_add(px_lock_table *t, const px_lock *lock)
 		t->free = entry(t, ref)->next_of_key;
 	else
 		ref = ++t->highest;
-	t->used++;
-	t->unreserved += (lock->flags & PX_LOCK_RESERVED) == 0;
-	t->n_implicit += lock->scope == PX_LOCK_IMPLICIT;
+	count(t, lock, 1);
+
+	/* A private lock can reach the manager after later ones. */
+	for (px_lock_ref r = 0; (r = px_lock_next_of_owner(t, lock->node, lock->owner, r)) != 0 &&
+							entry(t, r)->lock.id > lock->id;)
+		of_owner = &entry(t, r)->next_of_owner;
 	*entry(t, ref) = (px_lock_entry){.lock = *lock, .next_of_owner = *of_owner};
 	*of_owner = ref;
 	while (*last != 0)
@@ -120,12 +135,18 @@ px_lock_remove(px_lock_table *t, px_lock_ref ref, px_slot committed)
 
 	*slot = px_max64(*slot, committed);
 
+	/* Its intent lock may have been private. */
+	if (e->lock.scope == PX_LOCK_ROW)
+	{
+		px_slot *of_table = released_at(t, px_key_any(e->lock.table), true);
+
+		*of_table = px_max64(*of_table, committed);
+	}
+
 	/* Its rows are not known here, so every later grant names the slot. */
 	if (e->lock.scope == PX_LOCK_IMPLICIT)
-	{
 		t->floor = px_max64(t->floor, committed);
-		t->n_implicit--;
-	}
+	count(t, &e->lock, (uint32_t) -1);
 	while (*link != ref)
 		link = &entry(t, *link)->next_of_key;
 	*link = e->next_of_key;
@@ -136,8 +157,6 @@ px_lock_remove(px_lock_table *t, px_lock_ref ref, px_slot committed)
 	e->lock.node = 0;
 	e->next_of_key = t->free;
 	t->free = ref;
-	t->used--;
-	t->unreserved -= (e->lock.flags & PX_LOCK_RESERVED) == 0;
 }
 
 px_lock_ref
@@ -174,8 +193,12 @@ px_lock_next(px_lock_table *t, px_lock_ref ref)
 unsigned
 px_lock_conflicting(unsigned modes)
 {
-	unsigned with = modes & PX_LOCK_UNIQUE;
+	unsigned with = 0;
 
+	if (modes & PX_LOCK_UNIQUE)
+		with |= PX_LOCK_UNIQUE | PX_LOCK_DRAWN;
+	if (modes & PX_LOCK_DRAWN)
+		with |= PX_LOCK_UNIQUE;
 	if (modes & PX_LOCK_KEY_SHARE)
 		with |= PX_LOCK_UPDATE;
 	if (modes & PX_LOCK_SHARE)
@@ -307,14 +330,15 @@ queues(standing s)
 
 /*
  * A row is requested together with its intent lock, to save a round trip.  If it were granted first, the holder
- * of the table, for which the intent lock waits, could need the row.
+ * of the table, for which the intent lock waits, could need the row.  If the table is kept, a private lock
+ * could have it already.
  */
-static bool
-awaits_intent(px_lock_table *t, px_lock_ref ref)
+bool
+px_lock_awaits_intent(px_lock_table *t, px_lock_ref ref)
 {
 	const px_lock *request = px_lock_at(t, ref);
 
-	if (request->scope != PX_LOCK_ROW || (request->flags & PX_LOCK_NOWAIT) != 0)
+	if (request->scope != PX_LOCK_ROW)
 		return false;
 	while ((ref = px_lock_next_of_owner(t, request->node, request->owner, ref)) != 0 &&
 		   px_lock_at(t, ref)->state == PX_LOCK_WAITING)
@@ -331,7 +355,7 @@ px_lock_is_free(px_lock_table *t, px_lock_ref ref)
 	standing s = look(t, ref);
 
 	PX_ASSERT(px_lock_at(t, ref)->state == PX_LOCK_WAITING);
-	return !s.blocked && !queues(s) && !awaits_intent(t, ref);
+	return !s.blocked && !queues(s) && !px_lock_awaits_intent(t, ref);
 }
 
 /* Implicit locks are asked about in this order, which does not change when some are released. */
@@ -366,12 +390,10 @@ px_lock_inquire(px_lock_table *t, px_lock_ref ref)
 }
 
 void
-px_lock_grant(px_lock_table *t, px_lock_ref ref)
+px_lock_grant(px_lock_table *t, px_lock *request, px_slot least)
 {
-	px_lock *request = px_lock_at(t, ref);
-
 	request->state = PX_LOCK_GRANTED;
-	request->slot = px_max64(t->floor, *released_at(t, request->key, false));
+	request->slot = px_max64(px_max64(least, t->floor), *released_at(t, request->key, false));
 	if (request->scope >= PX_LOCK_TABLE)
 		request->slot = px_max64(request->slot, *released_at(t, request->key, true));
 }

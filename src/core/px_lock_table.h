@@ -16,7 +16,8 @@
 #define PX_LOCK_NO_KEY_UPDATE 0x04
 #define PX_LOCK_UPDATE 0x08
 #define PX_LOCK_UNIQUE 0x10 /* adds a value to a unique index, or removes it */
-#define PX_LOCK_ALL_MODES 0x1f
+#define PX_LOCK_DRAWN 0x20 /* the same for a number that no other node draws.  Not in release 1.2 */
+#define PX_LOCK_ALL_MODES 0x3f
 
 typedef enum px_lock_scope
 {
@@ -31,6 +32,16 @@ typedef enum px_lock_scope
 #define PX_LOCK_BRIEF 0x04 /* it is released as soon as it is granted */
 #define PX_LOCK_RESERVED \
 	0x08 /* one of the first few of its transaction, for which room is reserved */
+#define PX_LOCK_KEEP_ROW 0x10   /* the manager's advice, in its answer (px_lock_keep.c) */
+#define PX_LOCK_KEEP_TABLE 0x20 /* likewise */
+#define PX_LOCK_PRIVATE 0x40    /* granted under a kept lock, and unknown to the manager */
+#define PX_LOCK_RECALLED 0x80   /* the manager has asked for this kept lock back */
+
+/* Owners from this number on are no processes.  Each has one lock that its node keeps. */
+#define PX_LOCK_KEEPER UINT32_C(0x80000000)
+
+/* Kept locks have room of their own. */
+#define PX_LOCK_KEPT_ROOM(capacity) ((capacity) / 4)
 
 typedef enum px_lock_state
 {
@@ -53,6 +64,12 @@ typedef struct px_lock
 	uint8_t flags;
 	uint8_t state;
 } px_lock;
+
+static inline bool
+px_lock_is_kept(const px_lock *lock)
+{
+	return lock->owner >= PX_LOCK_KEEPER;
+}
 
 /* Locks are named by their position, from 1 on.  0 is none. */
 typedef uint32_t px_lock_ref;
@@ -88,7 +105,8 @@ typedef struct px_lock_entry
 typedef struct px_lock_table
 {
 	uint32_t capacity;
-	uint32_t used;
+	uint32_t n_kept;
+	uint32_t used;       /* by transactions */
 	uint32_t unreserved; /* of those, the entries without PX_LOCK_RESERVED */
 	px_lock_ref highest; /* entries above it have never been used */
 	px_lock_ref free;
@@ -131,13 +149,17 @@ extern bool px_lock_blocks(const px_lock *a, const px_lock *b);
 /* Is it granted, or does it count as granted during its inquiry? */
 extern bool px_lock_is_taken(px_lock_table *t, px_lock_ref ref);
 
+/* Is it a row whose transaction still waits for the intent lock? */
+extern bool px_lock_awaits_intent(px_lock_table *t, px_lock_ref ref);
+
 /* Do the rules allow a waiting lock, unless an implicit lock includes its row? */
 extern bool px_lock_is_free(px_lock_table *t, px_lock_ref ref);
 
 /* Begins or continues the inquiry of a free lock.  Returns the implicit lock to ask about, or 0 if none is left. */
 extern px_lock_ref px_lock_inquire(px_lock_table *t, px_lock_ref ref);
 
-extern void px_lock_grant(px_lock_table *t, px_lock_ref ref);
+/* Grants it, with the slot that this table knows of, or 'least' if that is later. */
+extern void px_lock_grant(px_lock_table *t, px_lock *request, px_slot least);
 
 /* The next lock after 'after' (0: the first) that a waiting one's transaction waits for. */
 extern px_lock_ref px_lock_next_blocker(px_lock_table *t, px_lock_ref waiter, px_lock_ref after);

@@ -125,7 +125,7 @@ lock_common_key(const PaxosRowLocks *wanted, uint64 key)
 
 /* The unique values that a change adds or removes.  Either row may be NULL. */
 static void
-want_values(PaxosRowLocks *wanted, PaxosLockKeys *keys, TupleTableSlot *before,
+want_values(PaxosRowLocks *wanted, PaxosLockKeys *keys, Relation rel, TupleTableSlot *before,
 			TupleTableSlot *after)
 {
 	for (int i = 0; i < paxos_lock_keys_count(keys); i++)
@@ -144,7 +144,10 @@ want_values(PaxosRowLocks *wanted, PaxosLockKeys *keys, TupleTableSlot *before,
 		if (old_key != 0)
 			paxos_row_locks_add(wanted, old_key, PX_LOCK_UNIQUE);
 		if (new_key != 0)
-			paxos_row_locks_add(wanted, new_key, PX_LOCK_UNIQUE);
+			paxos_row_locks_add(wanted, new_key,
+								before == NULL && paxos_lock_key_is_drawn(keys, i, rel, after)
+									? PX_LOCK_DRAWN
+									: PX_LOCK_UNIQUE);
 	}
 }
 
@@ -186,7 +189,7 @@ lock_stored_row(Relation rel, ItemPointer tid, Operation operation, LockTupleMod
 			mode = LockTupleExclusive;
 		want_row(&wanted, keys, row, (uint8) (PX_LOCK_KEY_SHARE << mode));
 		if (operation != OPERATION_LOCK && mode == LockTupleExclusive)
-			want_values(&wanted, keys, row, after);
+			want_values(&wanted, keys, rel, row, after);
 	}
 	PG_FINALLY();
 	{
@@ -205,7 +208,7 @@ lock_new_rows(Relation rel, TupleTableSlot **rows, int n)
 	if (keys == NULL)
 		return;
 	for (int i = 0; i < n; i++)
-		want_values(&wanted, keys, NULL, rows[i]);
+		want_values(&wanted, keys, rel, NULL, rows[i]);
 	(void) paxos_row_locks_acquire(&wanted, LockWaitBlock);
 }
 

@@ -316,6 +316,38 @@ paxos_lock_key_is_exact(const PaxosLockKeys *keys, int index)
 	return !k->deferrable && k->info->ii_ExclusionOps == NULL;
 }
 
+bool (*paxos_number_is_drawn_hook)(Relation rel, AttrNumber attnum, int64 number) = NULL;
+
+static bool
+is_drawn(Relation rel, TupleTableSlot *row, AttrNumber attnum, Oid type)
+{
+	bool isnull;
+	Datum value;
+
+	if (attnum <= 0 || (type != INT2OID && type != INT4OID && type != INT8OID))
+		return false;
+	value = slot_getattr(row, attnum, &isnull);
+	return !isnull && paxos_number_is_drawn_hook(rel, attnum,
+												 type == INT2OID   ? DatumGetInt16(value)
+												 : type == INT4OID ? DatumGetInt32(value)
+																   : DatumGetInt64(value));
+}
+
+bool
+paxos_lock_key_is_drawn(const PaxosLockKeys *keys, int index, Relation rel, TupleTableSlot *row)
+{
+	const KeyIndex *k = &keys->indexes[index];
+
+	if (paxos_number_is_drawn_hook == NULL || k->info->ii_ExclusionOps != NULL)
+		return false;
+	for (int i = 0; i < k->info->ii_NumIndexKeyAttrs; i++)
+	{
+		if (is_drawn(rel, row, k->info->ii_IndexAttrNumbers[i], k->type[i]))
+			return paxos_version_in_use() >= PAXOS_VERSION_1_3;
+	}
+	return false;
+}
+
 TupleTableSlot *
 paxos_lock_keys_slot(PaxosLockKeys *keys)
 {

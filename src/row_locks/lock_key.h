@@ -51,6 +51,13 @@ extern bool paxos_lock_key_is_content(const PaxosLockKeys *keys, TupleTableSlot 
 /* Can no other row have the same key in that index, even for a time? */
 extern bool paxos_lock_key_is_exact(const PaxosLockKeys *keys, int index);
 
+/* Does the key of a new row in that index contain a number that no other node draws from the column's sequence? */
+extern bool paxos_lock_key_is_drawn(const PaxosLockKeys *keys, int index, Relation rel,
+									TupleTableSlot *row);
+
+/* Answers that for one column.  It is set by sequences/drawn.c. */
+extern bool (*paxos_number_is_drawn_hook)(Relation rel, AttrNumber attnum, int64 number);
+
 /* An empty slot for a stored row of the table.  The caller clears it. */
 extern TupleTableSlot *paxos_lock_keys_slot(PaxosLockKeys *keys);
 

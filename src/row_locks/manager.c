@@ -325,7 +325,7 @@ mode_name(const px_lock *lock)
 		return lock->scope == PX_LOCK_TABLE ? "all rows" : "many rows";
 	if (lock->modes & PX_LOCK_UPDATE)
 		return "FOR UPDATE";
-	if (lock->modes & PX_LOCK_UNIQUE)
+	if (lock->modes & (PX_LOCK_UNIQUE | PX_LOCK_DRAWN))
 		return "unique key";
 	if (lock->modes & PX_LOCK_NO_KEY_UPDATE)
 		return "FOR NO KEY UPDATE";
@@ -340,15 +340,21 @@ add_wait(List *waits, px_lock_table *table, px_lock_ref waiter)
 	int n = 0;
 
 	for (px_lock_ref ref = 0; (ref = px_lock_next_blocker(table, waiter, ref)) != 0;)
-		n++;
-	if (n == 0)
+		n += !px_lock_is_kept(px_lock_at(table, ref));
+	if (n == 0 || px_lock_is_kept(request))
 		return waits;
 	wait = palloc(offsetof(PaxosRowWait, blockers) + sizeof(PaxosRowLocker) * n);
 	*wait =
 		(PaxosRowWait){{request->node, (int) request->owner}, request->table, mode_name(request)};
 	for (px_lock_ref ref = 0; (ref = px_lock_next_blocker(table, waiter, ref)) != 0;)
-		wait->blockers[wait->n_blockers++] =
-			(PaxosRowLocker){px_lock_at(table, ref)->node, (int) px_lock_at(table, ref)->owner};
+	{
+		const px_lock *blocker = px_lock_at(table, ref);
+
+		/* A kept lock is on its way back. */
+		if (!px_lock_is_kept(blocker))
+			wait->blockers[wait->n_blockers++] =
+				(PaxosRowLocker){blocker->node, (int) blocker->owner};
+	}
 	return lappend(waits, wait);
 }
 

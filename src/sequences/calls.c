@@ -40,9 +40,11 @@
 #include "base/stand_aside.h"
 #include "ddl/trial/trial.h"
 #include "hooks/call_rewrite.h"
+#include "row_locks/lock_key.h"
 #include "sequences/alter.h"
 #include "sequences/calls.h"
 #include "sequences/catalog.h"
+#include "sequences/drawn.h"
 #include "sequences/copy_defaults.h"
 #include "sequences/counter.h"
 #include "sequences/last_value.h"
@@ -346,5 +348,6 @@ paxos_sequence_install(void)
 {
 	RegisterXactCallback(at_transaction_end, NULL);
 	paxos_writeset_before_proposal = before_proposal;
+	paxos_number_is_drawn_hook = paxos_number_is_drawn;
 	paxos_counter_install();
 }

@@ -364,6 +364,19 @@ move_past(Oid sequence, const Range *range, uint64 offset)
  * ------------------------------------------------------------------
  */
 
+Oid
+paxos_followed_sequence(Relation rel, AttrNumber attnum)
+{
+	CacheEntry entry = columns_of(rel);
+
+	for (int i = 0; i < entry.n_columns; i++)
+	{
+		if (entry.columns[i].attnum == attnum)
+			return entry.columns[i].sequence;
+	}
+	return InvalidOid;
+}
+
 PaxosFollower *
 paxos_follow_begin(Relation rel)
 {

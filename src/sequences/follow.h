@@ -17,6 +17,9 @@ typedef struct PaxosFollower PaxosFollower;
  */
 extern PaxosFollower *paxos_follow_begin(Relation rel);
 
+/* The sequence that a column draws from, in either mode; or InvalidOid. */
+extern Oid paxos_followed_sequence(Relation rel, AttrNumber attnum);
+
 /* A row is stored.  'old' is the row that it replaces, or NULL. */
 extern void paxos_follow_row(PaxosFollower *follower, TupleTableSlot *old, TupleTableSlot *new);
 

@@ -44,6 +44,7 @@
 #include "base/stand_aside.h"
 #include "command/command.h"
 #include "command/result.h"
+#include "reads/read_lease.h"
 #include "sequences/catalog.h"
 #include "sequences/counter.h"
 #include "sequences/mode.h"
@@ -186,6 +187,28 @@ locked_entry_of(Oid relid)
 	return entry;
 }
 
+static const Entry *
+known_entry(Oid relid)
+{
+	return entries != NULL ? hash_search(entries, &relid, HASH_FIND, NULL) : NULL;
+}
+
+bool
+paxos_ordered_drew_last(Oid relid, int64 number)
+{
+	const Entry *entry = known_entry(relid);
+
+	return entry != NULL && entry->has_currval && entry->currval == number;
+}
+
+bool
+paxos_may_be_ordered(Oid relid)
+{
+	const Entry *entry = known_entry(relid);
+
+	return entry != NULL && entry->valid ? entry->ordered : paxos_ordered_any();
+}
+
 void
 paxos_ordered_discard(void)
 {
@@ -300,6 +323,30 @@ renew_lease(Entry *entry, px_call *call)
 		call->stamp = entry->stamp;
 }
 
+/*
+ * If no session renews the holder's lease, the holder would send this one away to catch up.  A node that is up to date
+ * under a read lease saves those two round trips.  Busy sessions leave the read lease alone, because all commits wait for it.
+ */
+static void
+use_read_lease(Entry *entry, px_call *call)
+{
+	px_usec now = paxos_now_us();
+	bool has_stamp = entry->stamp != 0 && now < entry->stamp_received_at + 2 * RENEW_LEASE_US;
+	px_slot mark;
+
+	if (entry->range.holder == call->self ||
+		(has_stamp && now < entry->renewed_at + 2 * RENEW_LEASE_US) ||
+		paxos_read_lease_use(&mark) != PAXOS_LEASE_COVERS)
+		return;
+	paxos_wait_applied(mark);
+	entry->range = paxos_range_read(call->id);
+	call->fresh = !has_stamp || entry->range.term != entry->stamp_term;
+	if (call->fresh)
+		return;
+	call->stamp = entry->stamp;
+	entry->renewed_at = now;
+}
+
 /* Returns false if the sequence has ceased to be ordered meanwhile. */
 static bool
 run(Entry *entry, px_call *call)
@@ -325,7 +372,10 @@ run(Entry *entry, px_call *call)
 		entry->range = paxos_range_read(call->id);
 	}
 	if (call->kind == PX_CALL_NEXTVAL)
+	{
 		renew_lease(entry, call);
+		use_read_lease(entry, call);
+	}
 	for (;;)
 	{
 		px_sequence state = committed_state(entry);
@@ -350,7 +400,7 @@ run(Entry *entry, px_call *call)
 				entry->stamp_received_at = paxos_now_us();
 				break;
 			case PX_CALL_CATCH_UP:
-				(void) paxos_wait_read_index();
+				(void) paxos_wait_up_to_date();
 				break;
 			case PX_CALL_GATHER:
 				step.command.position = paxos_sequence_gather(&entry->sequence);

@@ -19,6 +19,12 @@ extern bool paxos_ordered_position(Oid relid, px_sequence_position *position);
 /* If the sequence has just become ordered, determine where it starts. */
 extern void paxos_ordered_find_start(Oid relid);
 
+/* Is this the session's currval() of an ordered sequence? */
+extern bool paxos_ordered_drew_last(Oid relid, int64 number);
+
+/* False if the sequence is known not to be ordered.  Reads no catalog for that one. */
+extern bool paxos_may_be_ordered(Oid relid);
+
 /* Returns the unused numbers of all sequences that this node holds, so that none is skipped if it stops. */
 extern void paxos_ordered_release_all(void);
 

@@ -7,15 +7,17 @@
  * its own pace.  Transactions lock rows in ascending order, so they cannot deadlock.  Each reads the counters of the
  * rows that it changes from its node, and commits through the real window (px_window.h).  Some escalate: they take an
  * implicit lock on the table, and list their rows.  Inquiries about those lists are answered late, and in any order.
+ * In some runs most transactions use only modes that let nodes keep the table.
  *
  * At no moment
  *	- is an increment lost, whatever the lock manager forgets;
  *	- do two transactions hold locks that block each other, or does one lose its certification, unless a node
  *	  has crashed or was excluded from an epoch;
- *	- is a request refused that has met no conflicting lock or request, with the same exception;
+ *	- is a request refused that has met no conflicting lock or request, or a row used before the last commit under a
+ *	  conflicting lock is applied, with the same exception;
  *	- does the table of a node exceed its capacity.
- * When the faults have stopped, every transaction ends, and no lock is left on any node.  If only one node has
- * clients, it becomes the manager.
+ * When the faults have stopped, every transaction ends, and no lock is left on any node but those that are kept.
+ * Those go in time, or when their node drains.  If only one node has clients, it becomes the manager.
  *
  * usage: locks [--stop] FIRST [LAST]	the seeds; --stop: until one fails.  Ends with "N passed, N failed".
  */
@@ -24,6 +26,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "px_lock_keep.h"
 #include "px_lock_manager.h"
 #include "px_table.h"
 #include "px_window.h"
@@ -32,6 +35,8 @@
 #define CLIENTS 3
 #define ROWS 5
 #define TABLE_KEY px_key_any(0)
+#define MODES 6
+#define WRITES (PX_LOCK_NO_KEY_UPDATE | PX_LOCK_UPDATE)
 #define MOST_HELD (ROWS + 2)
 #define LINK_MESSAGES 1024
 #define MOST_SLOTS 4000
@@ -55,9 +60,11 @@ typedef struct Client
 {
 	Phase phase;
 	uint8_t flags;
+	uint8_t modes; /* of its first lock, which is on the table */
 	int next_row;
 	int n_held;
-	px_lock held[MOST_HELD]; /* and, while it waits, the request after them */
+	int n_awaited;
+	px_lock held[MOST_HELD]; /* and, while it waits, the requests after them */
 	bool contested;          /* a conflicting lock or request has existed during that request */
 	px_lock listed[ROWS];    /* by row; without modes if it is not listed */
 	bool increments[ROWS];
@@ -97,6 +104,10 @@ typedef enum Situation
 	SEEN_UNMARKED,
 	SEEN_LISTED,
 	SEEN_NOT_LISTED,
+	SEEN_PRIVATE,
+	SEEN_ROW_RECALLED,
+	SEEN_TABLE_RECALLED,
+	SEEN_EXPIRY,
 	N_SITUATIONS
 } Situation;
 
@@ -109,7 +120,11 @@ static const char *const situations[N_SITUATIONS] = {"a request waits",
 													 "a row is locked briefly",
 													 "a row is listed without a request",
 													 "an inquiry finds the row",
-													 "an inquiry does not find it"};
+													 "an inquiry does not find it",
+													 "a lock is granted without a message",
+													 "a kept row is recalled",
+													 "a kept table is recalled",
+													 "a kept lock expires"};
 static uint64_t seen[N_SITUATIONS];
 
 static struct
@@ -121,10 +136,15 @@ static struct
 	bool harsh;     /* nodes crash and are cut off */
 	bool forgotten; /* the lock manager may have lost a lock */
 	bool ending;
-	px_node only; /* the only node with clients, or 0 */
+	bool draining;
+	uint8_t modes;  /* that all nodes know */
+	unsigned habit; /* which modes the other transactions use */
+	int rarity;     /* one in so many transactions may use any mode */
+	px_node only;   /* the only node with clients, or 0 */
 	px_node leader;
 	px_ballot ballot;
 	px_slot last;
+	px_slot committed_under[ROWS][MODES];
 	px_window_span span;
 	const char *wrong;
 	Node nodes[NODES + 1];
@@ -188,6 +208,11 @@ flush(px_node n)
 
 		if (action.kind == PX_LOCK_WAKE)
 			continue;
+		if ((action.message.lock.modes & ~world.modes) != 0)
+			wrong("a message has a mode that release 1.2 does not know");
+		if (action.message.kind == PX_LOCK_MSG_RECALL)
+			seen[action.message.lock.scope == PX_LOCK_ROW ? SEEN_ROW_RECALLED
+														  : SEEN_TABLE_RECALLED]++;
 		if (action.message.kind == PX_LOCK_MSG_APPOINT ||
 			action.message.kind == PX_LOCK_MSG_EXCLUDE)
 			world.forgotten |= action.message.epoch.n_members < world.n_nodes;
@@ -266,6 +291,7 @@ tick(px_node n)
 		node->leader = world.leader;
 	view.leader = node->leader;
 	view.ballot = node->ballot;
+	view.draining = world.draining;
 	EACH_NODE(other)
 	{
 		config.members[config.n_members++] = (px_member){other, true};
@@ -321,8 +347,22 @@ release(px_node n, Client *c, uint64_t from_id, px_slot committed)
 }
 
 static void
+note_commit(const px_lock *lock, px_slot committed)
+{
+	for (int mode = 0; lock->scope == PX_LOCK_ROW && mode < MODES; mode++)
+	{
+		if (lock->modes == 1 << mode && committed > world.committed_under[lock->key - 1][mode])
+			world.committed_under[lock->key - 1][mode] = committed;
+	}
+}
+
+static void
 finish(px_node n, Client *c, px_slot committed)
 {
+	for (int i = 0; i < c->n_held; i++)
+		note_commit(&c->held[i], committed);
+	for (int row = 0; row < ROWS; row++)
+		note_commit(&c->listed[row], committed);
 	release(n, c, 0, committed);
 	memset(c, 0, sizeof(*c));
 }
@@ -338,17 +378,17 @@ has_escalated(const Client *c)
 static void
 note_contest(Client *c, const px_lock *lock)
 {
-	c->contested = false;
+	c->contested &= c->n_awaited > 0;
 	EACH_NODE(n)
 	{
 		for (int k = 0; k < CLIENTS; k++)
 		{
 			Client *other = &world.nodes[n].clients[k];
 
-			for (int i = 0; other != c && i < other->n_held + (other->phase == WAITING); i++)
+			for (int i = 0; other != c && i < other->n_held + other->n_awaited; i++)
 			{
 				c->contested |= exclude(&other->held[i], lock);
-				other->contested |= i == other->n_held && exclude(lock, &other->held[i]);
+				other->contested |= i >= other->n_held && exclude(lock, &other->held[i]);
 			}
 			for (int row = 0; other != c && row < ROWS; row++)
 				c->contested |= exclude(&other->listed[row], lock);
@@ -361,15 +401,17 @@ static void list_row(px_node n, Client *c, const px_lock *lock);
 static void
 request(px_node n, Client *c, uint64_t key, px_lock_scope scope, uint8_t modes)
 {
-	px_lock *lock = &c->held[c->n_held];
+	px_lock *lock = &c->held[c->n_held + c->n_awaited];
+	int nowait = c->n_awaited > 0 ? lock[-1].flags & PX_LOCK_NOWAIT
+				 : one_in(8)      ? PX_LOCK_NOWAIT
+								  : 0;
 
 	*lock = (px_lock){.key = key,
 					  .owner = owner_of(n, c),
 					  .node = n,
 					  .modes = modes,
 					  .scope = (uint8_t) scope,
-					  .flags = c->flags | (c->n_held < 2 ? PX_LOCK_RESERVED : 0) |
-							   (one_in(8) ? PX_LOCK_NOWAIT : 0)};
+					  .flags = c->flags | (c->n_held < 2 ? PX_LOCK_RESERVED : 0) | nowait};
 	note_contest(c, lock);
 	if (has_escalated(c) && !px_locks_is_marked(world.nodes[n].locks, key))
 	{
@@ -380,11 +422,58 @@ request(px_node n, Client *c, uint64_t key, px_lock_scope scope, uint8_t modes)
 	lock->id = px_locks_request(world.nodes[n].locks, lock);
 	flush(n);
 	c->phase = WAITING;
+	c->n_awaited++;
 	if (lock->id == 0)
 	{
 		seen[SEEN_FULL]++;
 		finish(n, c, 0);
 	}
+	else
+	{
+		px_lock_table *table = px_locks_table(world.nodes[n].locks);
+
+		seen[SEEN_PRIVATE] +=
+			(px_lock_at(table, px_lock_next_of_owner(table, n, lock->owner, 0))->flags &
+			 PX_LOCK_PRIVATE) != 0;
+	}
+}
+
+/* Returns false if no row is left. */
+static bool
+request_row(px_node n, Client *c)
+{
+	uint8_t mode;
+
+	c->next_row += 1 + below(3);
+	if (c->next_row > ROWS)
+		return false;
+	do
+		mode = (uint8_t) (1 << below(MODES));
+	while ((mode & c->modes) == 0);
+	request(n, c, (uint64_t) c->next_row, PX_LOCK_ROW, mode);
+	return true;
+}
+
+static void
+begin(px_node n, Client *c)
+{
+	static const uint8_t usual[] = {PX_LOCK_KEY_SHARE, PX_LOCK_DRAWN, PX_LOCK_NO_KEY_UPDATE,
+									PX_LOCK_KEY_SHARE | PX_LOCK_NO_KEY_UPDATE};
+	bool unusual = one_in(world.rarity);
+	px_lock_scope scope = PX_LOCK_INTENT;
+
+	c->flags = one_in(5) ? PX_LOCK_KEYED : 0;
+	c->modes =
+		unusual ? (uint8_t) (1 + below(PX_LOCK_ALL_MODES)) : usual[world.habit % sizeof(usual)];
+	if ((c->modes & ~world.modes) != 0)
+		c->modes = (c->modes & world.modes) | PX_LOCK_UNIQUE;
+	if (c->flags == 0 && one_in(unusual ? 5 : 20))
+		scope = unusual && one_in(4) ? PX_LOCK_TABLE : PX_LOCK_IMPLICIT;
+	if (scope == PX_LOCK_TABLE)
+		c->modes = PX_LOCK_UPDATE;
+	request(n, c, TABLE_KEY, scope, c->modes);
+	if (scope == PX_LOCK_INTENT && c->phase == WAITING && one_in(2))
+		(void) request_row(n, c);
 }
 
 /* PostgreSQL's own row lock: does another transaction of the node change the row? */
@@ -399,18 +488,27 @@ locked_locally(px_node n, const Client *c, int row)
 	return false;
 }
 
-/* The rule, stated independently of the core: on different nodes, a writer excludes writers and SHARE. */
+/* The rules are stated independently of the core. */
+static bool
+modes_conflict(uint8_t a, uint8_t b)
+{
+	static const uint8_t conflicts[MODES] = {0x8, 0xc, 0xe, 0xf, 0x30, 0x10};
+
+	for (int mode = 0; mode < MODES; mode++)
+	{
+		if ((a & 1 << mode) != 0 && (conflicts[mode] & b) != 0)
+			return true;
+	}
+	return false;
+}
+
 static bool
 exclude(const px_lock *a, const px_lock *b)
 {
-	static const uint8_t conflicts[] = {[PX_LOCK_KEY_SHARE] = 0x8,
-										[PX_LOCK_SHARE] = 0xc,
-										[PX_LOCK_NO_KEY_UPDATE] = 0xe,
-										[PX_LOCK_UPDATE] = 0xf};
 	int keyed = !!(a->flags & PX_LOCK_KEYED) + !!(b->flags & PX_LOCK_KEYED);
 	bool intent = a->scope == PX_LOCK_INTENT || b->scope == PX_LOCK_INTENT;
 
-	return a->key == b->key && (conflicts[a->modes] & b->modes) != 0 &&
+	return a->key == b->key && modes_conflict(a->modes, b->modes) &&
 		   (!intent || a->scope == PX_LOCK_TABLE || b->scope == PX_LOCK_TABLE) &&
 		   (keyed == 1 || (keyed == 0 && a->node != b->node));
 }
@@ -418,6 +516,12 @@ exclude(const px_lock *a, const px_lock *b)
 static void
 check_grant(const Client *c, const px_lock *lock)
 {
+	for (int mode = 0; lock->scope == PX_LOCK_ROW && mode < MODES && !world.forgotten; mode++)
+	{
+		if (modes_conflict((uint8_t) (1 << mode), lock->modes) &&
+			world.nodes[lock->node].applied < world.committed_under[lock->key - 1][mode])
+			wrong("a row is used before the commit of its last holder is applied");
+	}
 	EACH_NODE(n)
 	{
 		for (const Client *other = world.nodes[n].clients; other < world.nodes[n].clients + CLIENTS;
@@ -453,7 +557,7 @@ list_row(px_node n, Client *c, const px_lock *lock)
 
 	check_grant(c, lock);
 	c->listed[row] = *lock;
-	if (lock->modes >= PX_LOCK_NO_KEY_UPDATE && !locked_locally(n, c, row))
+	if ((lock->modes & WRITES) != 0 && !locked_locally(n, c, row))
 		change_row(n, c, row);
 }
 
@@ -478,7 +582,7 @@ await(px_node n, Client *c)
 	px_lock *lock = &c->held[c->n_held];
 	px_slot slot;
 	px_lock_state state = px_locks_state(world.nodes[n].locks, lock->owner, lock->id, &slot);
-	bool writes = lock->modes >= PX_LOCK_NO_KEY_UPDATE && (c->flags & PX_LOCK_KEYED) == 0;
+	bool writes = (lock->modes & WRITES) != 0 && (c->flags & PX_LOCK_KEYED) == 0;
 
 	seen[SEEN_WAIT] += state == PX_LOCK_WAITING;
 	seen[SEEN_BUSY] += state == PX_LOCK_BUSY;
@@ -487,7 +591,9 @@ await(px_node n, Client *c)
 	if (state > PX_LOCK_GRANTED || (!world.ending && one_in(300)))
 	{
 		release(n, c, lock->id, 0); /* as at a savepoint */
+		c->n_awaited = 0;
 		c->phase = c->n_held == 0 ? IDLE : REQUESTING;
+		c->next_row *= c->n_held > 0;
 		return;
 	}
 	if (state == PX_LOCK_WAITING &&
@@ -500,6 +606,7 @@ await(px_node n, Client *c)
 		seen[SEEN_BRIEF_LOCK]++;
 		list_row(n, c, lock);
 		release(n, c, lock->id, 0);
+		c->n_awaited = 0;
 		c->phase = REQUESTING;
 		return;
 	}
@@ -507,7 +614,7 @@ await(px_node n, Client *c)
 		return;
 	check_grant(c, lock);
 	c->n_held++;
-	c->phase = REQUESTING;
+	c->phase = --c->n_awaited > 0 ? WAITING : REQUESTING;
 	if (lock->scope == PX_LOCK_ROW && writes)
 		change_row(n, c, (int) lock->key - 1);
 	if (lock->scope == PX_LOCK_TABLE)
@@ -574,20 +681,11 @@ run_client(px_node n, Client *c)
 	switch (c->phase)
 	{
 		case IDLE:
-			if (world.ending || (world.only != 0 && n != world.only))
-				break;
-			c->flags = one_in(5) ? PX_LOCK_KEYED : 0;
-			request(n, c, TABLE_KEY,
-					c->flags != 0 || !one_in(5) ? PX_LOCK_INTENT
-					: one_in(4)                 ? PX_LOCK_TABLE
-												: PX_LOCK_IMPLICIT,
-					PX_LOCK_UPDATE);
+			if (!world.ending && (world.only == 0 || n == world.only))
+				begin(n, c);
 			break;
 		case REQUESTING:
-			c->next_row += 1 + below(3);
-			if (c->next_row <= ROWS)
-				request(n, c, (uint64_t) c->next_row, PX_LOCK_ROW, (uint8_t) (1 << below(4)));
-			else
+			if (!request_row(n, c))
 				c->phase = COMMITTING;
 			break;
 		case WAITING:
@@ -643,6 +741,31 @@ is_quiet(void)
 	return true;
 }
 
+static bool
+keeps_locks(void)
+{
+	EACH_NODE(n)
+	{
+		if (px_locks_table(world.nodes[n].locks)->n_kept != 0)
+			return true;
+	}
+	return false;
+}
+
+/* Waiting for their expiry takes ten times as long as the rest of a run, so it is seldom done. */
+static const char *
+end_kept_locks(void)
+{
+	px_usec deadline = world.now + 2 * (px_usec) TIMEOUT_US;
+
+	world.draining = !one_in(40);
+	deadline += world.draining ? 0 : PX_KEEP_US;
+	seen[SEEN_EXPIRY] += !world.draining && keeps_locks();
+	while (keeps_locks() && world.now < deadline)
+		step();
+	return keeps_locks() ? "a lock is kept for ever" : world.wrong;
+}
+
 static const char *
 run(uint64_t seed)
 {
@@ -655,8 +778,11 @@ run(uint64_t seed)
 	world.harsh = one_in(2);
 	world.capacity = world.harsh && one_in(4) ? 8 : 256;
 	world.only = one_in(4) ? some_node() : 0;
+	world.modes = one_in(8) ? PX_LOCK_ALL_MODES & ~PX_LOCK_DRAWN : PX_LOCK_ALL_MODES;
+	world.habit = (unsigned) below(4);
+	world.rarity = one_in(2) ? 1 : 16;
 	world.last = 1;
-	calm = 50 + below(1000);
+	calm = 50 + below(one_in(2) ? 1000 : 5000);
 	window = px_window_init(window, px_window_bytes(WINDOW_KEYS), PX_WINDOW_SLOTS, WINDOW_KEYS);
 	world.forgotten = world.capacity == 8;
 	EACH_NODE(n)
@@ -695,7 +821,7 @@ run(uint64_t seed)
 		if (i == END_STEPS)
 			return "a waiter or a lock is forgotten";
 	}
-	return world.wrong;
+	return end_kept_locks();
 }
 
 int

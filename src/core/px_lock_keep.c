@@ -1,0 +1,186 @@
+/*
+ * px_lock_keep.c
+ *	  Locks that a node keeps between transactions: which are worth it, and which it has (protocol.md § 6.4).
+ *
+ * A kept lock is an ordinary lock whose owner is no transaction.  Its node grants the locks that it includes without a
+ * message.  That saves a round trip each time, and costs one when the lock is recalled.  So the manager counts
+ * *runs* of requests that would not have caused a recall, and advises a node to keep a lock after a long enough run:
+ *
+ *	- a row, with the intent lock on its table, if only that node has requested the row;
+ *	- all rows of a table FOR KEY SHARE, or all its drawn numbers, if nobody has requested a conflicting mode.  All nodes
+ *	  can keep these at once, so that foreign keys and serial keys need no message.
+ *
+ * A run has one place, which its key gives, and is forgotten if another needs that.  Nothing depends on advice.
+ *
+ * Not its business: the messages by which locks are kept and recalled (px_lock_manager.c).
+ */
+#include <string.h>
+
+#include "px_lock_keep.h"
+#include "px_table.h"
+
+/* The modes that do not conflict with themselves, and that transactions take in passing. */
+static const uint8_t shared_modes[] = {PX_LOCK_KEY_SHARE, PX_LOCK_DRAWN};
+
+/* A new lock takes the place of the least recently used of so many. */
+#define CANDIDATES 8
+
+typedef struct run
+{
+	uint32_t tag; /* more bits of the key */
+	px_node node; /* 0 for a table */
+	uint16_t length;
+} run;
+
+static uint32_t
+places_for(uint32_t capacity)
+{
+	return capacity / 16 + 1;
+}
+
+size_t
+px_lock_keep_bytes(uint32_t capacity)
+{
+	return sizeof(px_lock_keep) + sizeof(px_usec) * places_for(capacity) + sizeof(run) * capacity;
+}
+
+void
+px_lock_keep_init(px_lock_keep *k, uint32_t capacity)
+{
+	memset(k, 0, px_lock_keep_bytes(capacity));
+	k->n_places = places_for(capacity);
+	k->n_runs = capacity;
+}
+
+px_usec *
+px_lock_keep_used_at(px_lock_keep *k, uint32_t owner)
+{
+	PX_ASSERT(owner - PX_LOCK_KEEPER < k->n_places);
+	return (px_usec *) (k + 1) + (owner - PX_LOCK_KEEPER);
+}
+
+/* ---- the manager ---- */
+
+/* The current run of this node on the key.  Any other run in its place ends. */
+static run *
+run_of(px_lock_keep *k, const px_lock_table *t, uint64_t key, px_node node)
+{
+	run *runs = (run *) ((px_usec *) (k + 1) + k->n_places);
+	run *r = &runs[(key * t->secret >> 32) * k->n_runs >> 32];
+	uint32_t tag = (uint32_t) (key ^ key >> 32);
+
+	if (r->tag != tag || r->node != node)
+		*r = (run){tag, node, 0};
+	return r;
+}
+
+static run *
+run_of_table(px_lock_keep *k, const px_lock_table *t, int64_t table, uint8_t mode)
+{
+	return run_of(k, t, px_key_any(table) + mode, 0);
+}
+
+static bool
+reaches(run *r, uint16_t length)
+{
+	r->length += r->length < length;
+	return r->length == length;
+}
+
+uint8_t
+px_lock_keep_advise(px_lock_keep *k, const px_lock_table *t, const px_lock *request)
+{
+	bool keepable = (request->flags & (PX_LOCK_KEYED | PX_LOCK_BRIEF)) == 0;
+	bool is_row = request->scope == PX_LOCK_ROW;
+
+	for (size_t i = 0; i < sizeof(shared_modes); i++)
+	{
+		uint8_t mode = shared_modes[i];
+
+		if ((px_lock_conflicting(request->modes) & mode) != 0)
+			run_of_table(k, t, request->table, mode)->length = 0;
+		else if (is_row && keepable && request->modes == mode &&
+				 reaches(run_of_table(k, t, request->table, mode), PX_KEEP_TABLE_AFTER))
+			return PX_LOCK_KEEP_TABLE;
+	}
+	if (!is_row || request->modes == PX_LOCK_DRAWN)
+		return 0;
+	return reaches(run_of(k, t, request->key, keepable ? request->node : 0), PX_KEEP_ROW_AFTER) &&
+				   keepable
+			   ? PX_LOCK_KEEP_ROW
+			   : 0;
+}
+
+void
+px_lock_keep_discourage(px_lock_keep *k, const px_lock_table *t, const px_lock *kept)
+{
+	if (kept->scope == PX_LOCK_TABLE)
+		run_of_table(k, t, kept->table, kept->modes)->length = 0;
+	else if (kept->scope == PX_LOCK_ROW)
+		run_of(k, t, kept->key, kept->node)->length = 0;
+}
+
+bool
+px_lock_keep_is_free(px_lock_table *t, px_lock_ref ref)
+{
+	const px_lock *kept = px_lock_at(t, ref);
+	bool is_free = px_lock_inquire(t, ref) == 0;
+
+	*px_lock_inquiry_at(t, ref) = (px_lock_inquiry){0};
+	for (px_lock_ref r = 0; is_free && (r = px_lock_next_of_key(t, kept->key, r)) != 0;)
+		is_free =
+			px_lock_at(t, r)->state > PX_LOCK_GRANTED || !px_lock_blocks(kept, px_lock_at(t, r));
+	return is_free;
+}
+
+/* ---- the other nodes ---- */
+
+bool
+px_lock_keep_includes(const px_lock *kept, const px_lock *lock)
+{
+	if (kept->table != lock->table ||
+		(px_lock_conflicting(lock->modes) & ~px_lock_conflicting(kept->modes)) != 0)
+		return false;
+	return (kept->key == lock->key && kept->scope == lock->scope) ||
+		   (kept->scope == PX_LOCK_TABLE && lock->scope <= PX_LOCK_INTENT);
+}
+
+static px_lock_ref
+find_at(px_lock_table *t, uint64_t key, const px_lock *lock, px_lock_state state)
+{
+	px_lock_ref ref = 0;
+
+	while ((ref = px_lock_next_of_key(t, key, ref)) != 0)
+	{
+		const px_lock *kept = px_lock_at(t, ref);
+
+		if (px_lock_is_kept(kept) && kept->state == state && px_lock_keep_includes(kept, lock))
+			break;
+	}
+	return ref;
+}
+
+px_lock_ref
+px_lock_keep_find(px_lock_table *t, const px_lock *lock, px_lock_state state)
+{
+	px_lock_ref ref = find_at(t, lock->key, lock, state);
+
+	if (ref != 0 || lock->scope != PX_LOCK_ROW)
+		return ref;
+	return find_at(t, px_key_any(lock->table), lock, state);
+}
+
+uint32_t
+px_lock_keep_next_owner(px_lock_keep *k)
+{
+	const px_usec *used_at = px_lock_keep_used_at(k, PX_LOCK_KEEPER);
+	uint32_t first = k->hand + 1;
+
+	k->hand = first % k->n_places;
+	for (uint32_t i = 1; i < CANDIDATES; i++)
+	{
+		if (used_at[(first + i) % k->n_places] < used_at[k->hand])
+			k->hand = (first + i) % k->n_places;
+	}
+	return PX_LOCK_KEEPER + k->hand;
+}

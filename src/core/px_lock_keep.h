@@ -1,0 +1,55 @@
+/*
+ * px_lock_keep.h
+ *	  Locks that a node keeps between transactions: which are worth it, and which it has (protocol.md § 6.4).
+ */
+#ifndef PX_LOCK_KEEP_H
+#define PX_LOCK_KEEP_H
+
+#include "px_lock_table.h"
+
+/* Consecutive requests after which a node keeps a row, or all rows of a table in a mode that nodes can share. */
+#define PX_KEEP_ROW_AFTER 3
+#define PX_KEEP_TABLE_AFTER 16
+
+/* A lock that is not used for so long is given back. */
+#define PX_KEEP_US UINT64_C(30000000)
+
+/* It holds no pointers, and is followed by its arrays. */
+typedef struct px_lock_keep
+{
+	uint32_t n_places; /* for this node's kept locks */
+	uint32_t n_runs;
+	uint32_t hand; /* the place that was taken last */
+	uint32_t padding;
+} px_lock_keep;
+
+/* 'capacity' is that of the lock table. */
+extern size_t px_lock_keep_bytes(uint32_t capacity);
+extern void px_lock_keep_init(px_lock_keep *k, uint32_t capacity);
+
+/* ---- the manager ---- */
+
+/* Counts a transaction's request.  Returns PX_LOCK_KEEP_ROW, PX_LOCK_KEEP_TABLE or 0. */
+extern uint8_t px_lock_keep_advise(px_lock_keep *k, const px_lock_table *t, const px_lock *request);
+
+/* A kept lock has been refused or recalled, so the count starts again. */
+extern void px_lock_keep_discourage(px_lock_keep *k, const px_lock_table *t, const px_lock *kept);
+
+/* May a node keep this lock, for which it waits?  Not if anybody else holds or awaits a conflicting one. */
+extern bool px_lock_keep_is_free(px_lock_table *t, px_lock_ref ref);
+
+/* ---- the other nodes ---- */
+
+/* Does every lock that conflicts with 'lock' conflict with 'kept', or need an intent lock that does? */
+extern bool px_lock_keep_includes(const px_lock *kept, const px_lock *lock);
+
+/* A kept lock in this state that includes 'lock', or 0. */
+extern px_lock_ref px_lock_keep_find(px_lock_table *t, const px_lock *lock, px_lock_state state);
+
+/* The owner for a new kept lock.  If it still has one, that must be given back first. */
+extern uint32_t px_lock_keep_next_owner(px_lock_keep *k);
+
+/* When the lock of a keeper was last used.  0 if it has none. */
+extern px_usec *px_lock_keep_used_at(px_lock_keep *k, uint32_t owner);
+
+#endif /* PX_LOCK_KEEP_H */
