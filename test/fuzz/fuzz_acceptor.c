@@ -149,6 +149,9 @@ read_accept(fuzz_bytes *b, px_accept *m)
 	m->sent_at = fuzz_argument(b, now);
 	m->lease_us = fuzz_argument(b, 1000) % (MAX_LEASE_US + 1);
 	m->lease_readable = fuzz_u8(b) % 2;
+	m->leases = (px_leases){m->sent_at, m->sent_at % 2 == 0 ? m->lease_us : 0};
+	m->grant = (px_grant){m->sent_at, m->lease_us, m->chosen % 8 == 0};
+	m->wish = (px_lease_wish) (m->first % 3);
 	m->truncatable = fuzz_argument(b, shared.chosen);
 	m->read.incarnation = fuzz_argument(b, shared.read.incarnation);
 	m->read.seq = fuzz_argument(b, shared.read.seq);

@@ -165,7 +165,7 @@ typedef struct sim_blob
 	X(cov_duel, "elections provoked on all nodes at once")                         \
 	X(cov_lease_leader, "session of the leader reads under a lease")               \
 	X(cov_lease_follower, "session of a follower reads under a lease")             \
-	X(cov_lease_deposed, "it does while a higher ballot recovers or leads")        \
+	X(cov_lease_deposed, "leased read while a higher ballot recovers or leads")    \
 	X(cov_lease_pending, "read whose mark is applied before its read index comes") \
 	X(cov_lease_recalled, "read lease recalled")                                   \
 	X(cov_lease_stopped, "leased read while the proposer stands still or is gone") \
@@ -736,7 +736,7 @@ typedef struct sim_node
 	bool told_stuck;
 	px_usec stalled_at; /* and since then */
 	px_usec led_at;     /* leads, or has led, since then */
-	bool transferred;   /* and was asked to hand over */
+	bool transferred;   /* and was asked to hand over, or its acceptor was silent */
 	bool no_vote;
 	px_usec flush_us;
 	px_usec slow_disk_until;

@@ -975,6 +975,15 @@ was_removed(sim_node *n)
 	client_removed(n);
 }
 
+static bool
+own_acceptor_is_silent(const sim_node *n, const px_proposer_view *v)
+{
+	for (int i = 0; i < v->n_peers; i++)
+		if (v->peers[i].node == n->id)
+			return sim_clock(n) >= v->peers[i].answered_at + n->params.election_timeout_us;
+	return true;
+}
+
 /*
  * A member that stands back hands over: to one that has been stuck since before, leadership would
  * be back at once (§ 3.7).  It may if it was asked to, if its own acceptor or learner does not work, and must
@@ -985,14 +994,9 @@ check_makes_room(const sim_node *n, px_node to)
 {
 	const sim_node *target = &W->nodes[to];
 	const px_proposer_view *v = &n->views[1 - n->view]; /* as it led */
-	px_usec answered_at = 0;
 
 	cover(cov_stood_back);
-	for (int i = 0; i < v->n_peers; i++)
-		if (v->peers[i].node == n->id)
-			answered_at = v->peers[i].answered_at;
-	if (!n->transferred && !n->told_stuck && !v->leaving &&
-		sim_clock(n) < answered_at + n->params.election_timeout_us && target->told_stuck &&
+	if (!n->transferred && !n->told_stuck && !v->leaving && target->told_stuck &&
 		target->learner_until > W->now && target->stalled_at < n->led_at)
 		sim_fail("node %u hands over to node %u, which has been stuck since before (§ 3.7)", n->id,
 				 to);
@@ -1174,7 +1178,8 @@ prop_event(sim_node *n, px_event *ev)
 		n->led_at = W->now;
 		n->transferred = false;
 	}
-	if (ev->kind == PX_EV_TRANSFER)
+	if (ev->kind == PX_EV_TRANSFER ||
+		(v1->role == PX_LEADER && v2->role != PX_LEADER && own_acceptor_is_silent(n, v2)))
 		n->transferred = true;
 	if ((fact = px_check_proposer(n->proposer)) != NULL)
 		sim_fail("node %u: proposer: %s", n->id, fact);
