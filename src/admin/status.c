@@ -45,6 +45,7 @@
 #include "base/shmem.h"
 #include "base/version.h"
 #include "command/command.h"
+#include "large_objects/rows.h"
 #include "session/queue.h"
 #include "tables/readable.h"
 #include "tables/table.h"
@@ -491,7 +492,9 @@ append_table(StringInfo out, int64 table_id)
 	Oid relid = paxos_table_relid(table_id);
 	char *name = OidIsValid(relid) ? get_rel_name(relid) : NULL;
 
-	if (name == NULL)
+	if (table_id == PAXOS_LARGE_OBJECT_TABLE_ID)
+		appendStringInfoString(out, "large objects");
+	else if (name == NULL)
 		appendStringInfo(out, "table " INT64_FORMAT, table_id);
 	else
 		appendStringInfoString(
@@ -642,6 +645,9 @@ describe_command(StringInfo out, Oid reader, px_bytes bytes)
 			break;
 		case PAXOS_COMMAND_PART:
 			appendStringInfoString(out, "part of a transaction");
+			break;
+		case PAXOS_COMMAND_ANALYZE:
+			appendStringInfoString(out, "analyze");
 			break;
 		case PAXOS_COMMAND_VERIFY:
 			appendStringInfoString(out, c.u.verify.step == PAXOS_VERIFY_COMPARE ? "compare "

@@ -27,6 +27,7 @@
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/deparse/query.h"
+#include "large_objects/capture.h"
 #include "replicated/database.h"
 
 static const char *const catalogs_query =
@@ -35,14 +36,16 @@ static const char *const catalogs_query =
 	" 'pg_constraint', 'pg_extension', 'pg_largeobject_metadata')";
 
 /*
- * One large object stands for all.  A publication that stays local counts where it depends on columns (hooks/statement.c).
+ * A publication that stays local counts where it depends on columns (hooks/statement.c).
  */
-static const char *const special_objects =
-	"(SELECT 'pg_largeobject'::regclass::oid, oid FROM pg_largeobject_metadata ORDER BY 2 LIMIT 1)"
-	" UNION ALL SELECT tableoid, oid FROM pg_publication_rel"
-	"  WHERE prattrs IS NOT NULL OR prqual IS NOT NULL"
-	" UNION ALL SELECT tableoid, oid FROM pg_namespace"
-	"  WHERE oid = " CppAsString2(PG_PUBLIC_NAMESPACE);
+static const char *const special_objects = "SELECT tableoid, oid FROM pg_publication_rel"
+										   "  WHERE prattrs IS NOT NULL OR prqual IS NOT NULL"
+										   " UNION ALL SELECT tableoid, oid FROM pg_namespace"
+										   "  WHERE oid = " CppAsString2(PG_PUBLIC_NAMESPACE);
+
+/* They are converted by large_objects/capture.c.  While a member is too old for that, one stands for all as an obstacle. */
+static const char *const large_objects =
+	" UNION ALL (SELECT 'pg_largeobject'::regclass::oid, oid FROM pg_largeobject_metadata ORDER BY 2 LIMIT 1)";
 
 static char *
 objects_query(void)
@@ -53,6 +56,8 @@ objects_query(void)
 	initStringInfo(&query);
 	appendStringInfo(&query, "SELECT unnest(ARRAY[class, id])::text FROM (SELECT * FROM (%s",
 					 special_objects);
+	if (!paxos_large_objects_convertible())
+		appendStringInfoString(&query, large_objects);
 	foreach (lc, paxos_ddl_texts(catalogs_query, 0, NULL, NULL, NULL))
 	{
 		Oid catalog = atooid(lfirst(lc));

@@ -30,6 +30,7 @@
 #include "ddl/origin/members.h"
 #include "ddl/origin/propagate.h"
 #include "keyed/submit.h"
+#include "large_objects/capture.h"
 #include "replicated/database.h"
 #include "roles/origin.h"
 #include "sequences/mode.h"
@@ -180,12 +181,20 @@ replicate_new_objects(void)
 						 "table.")));
 }
 
+static void
+ask_for_own_tables(void)
+{
+	paxos_ddl_ask_for_own_table(PAXOS_DATABASE_TABLE);
+	if (paxos_large_objects_convertible())
+		paxos_ddl_ask_for_own_table(PAXOS_LARGE_OBJECT_TABLE);
+}
+
 /* paxos_replicate_database() RETURNS void */
 Datum
 paxos_replicate_database(PG_FUNCTION_ARGS)
 {
 	begin_call("paxos_replicate_database()");
-	paxos_ddl_ask_for_own_table(PAXOS_DATABASE_TABLE);
+	ask_for_own_tables();
 	if (!paxos_database_replicated())
 		warn_of_local_privileges();
 	if (!paxos_database_replicated() && paxos_conversion_lock_empty())
@@ -196,6 +205,7 @@ paxos_replicate_database(PG_FUNCTION_ARGS)
 	}
 	else if (!paxos_convert_database())
 		replicate_new_objects();
+	paxos_large_objects_convert();
 	PG_RETURN_VOID();
 }
 
@@ -204,7 +214,7 @@ Datum
 paxos_replicate_new_objects(PG_FUNCTION_ARGS)
 {
 	begin_call("paxos_replicate_new_objects()");
-	paxos_ddl_ask_for_own_table(PAXOS_DATABASE_TABLE);
+	ask_for_own_tables();
 	replicate_new_objects();
 	PG_RETURN_VOID();
 }
@@ -215,6 +225,7 @@ paxos_conversion_obstacles(PG_FUNCTION_ARGS)
 {
 	begin_call("paxos_conversion_obstacles()");
 	paxos_convert_dry_run(fcinfo);
+	paxos_large_objects_report_local();
 	return (Datum) 0;
 }
 

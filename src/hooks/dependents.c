@@ -60,7 +60,6 @@
 #include "ddl/origin/object.h"
 #include "hooks/dependents.h"
 #include "guard/install.h"
-#include "hooks/unreplicated.h"
 #include "gate/user_code.h"
 #include "session/yield.h"
 #include "ddl/catalog/cascade.h"
@@ -551,8 +550,6 @@ paxos_dependents_access(ObjectAccessType access, Oid class_id, Oid object_id, in
 		return;
 	if (access != OAT_DROP)
 		paxos_install_check_schema(class_id, object_id);
-	if (access == OAT_POST_CREATE && class_id == LargeObjectRelationId)
-		paxos_unreplicated_check_large_object();
 	if (paxos_trying)
 		return;
 

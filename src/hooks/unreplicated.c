@@ -56,14 +56,6 @@ reject(const char *what, const char *reason)
 					errhint("SET paxos.ddl = tables to do this on one node only.")));
 }
 
-void
-paxos_unreplicated_check_large_object(void)
-{
-	if (paxos_replicates_all_ddl())
-		reject("creating a large object",
-			   "Large objects are not replicated.  Columns of type bytea are.");
-}
-
 /* Migrations edit pg_enum, for example.  Other nodes could then not apply the rows that use the new label. */
 void
 paxos_unreplicated_check_catalog(Oid relid)

@@ -11,9 +11,6 @@
 extern bool paxos_unreplicated_check(Node *stmt);
 extern void paxos_unreplicated_warn(Node *stmt);
 
-/* Call this when a large object has been created. */
-extern void paxos_unreplicated_check_large_object(void);
-
 /* Call this for each relation that an INSERT, UPDATE or DELETE changes. */
 extern void paxos_unreplicated_check_catalog(Oid relid);
 

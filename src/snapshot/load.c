@@ -84,6 +84,9 @@
 #include "ddl/catalog/object.h"
 #include "ddl/trial/scratch_name.h"
 #include "extensions/dependency.h"
+#include "large_objects/apply.h"
+#include "large_objects/catalog.h"
+#include "large_objects/snapshot.h"
 #include "privileges/snapshot.h"
 #include "replicated/database.h"
 #include "replicated/own_table.h"
@@ -772,6 +775,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	if (!comes(parts, PAXOS_KV_VERSION_TABLE_ID))
 		paxos_own_table_clear("kv_version");
 	paxos_database_clear();
+	paxos_large_objects_drop();
 
 	part_cxt = AllocSetContextCreate(cxt, "paxos snapshot part", ALLOCSET_DEFAULT_SIZES);
 	foreach (lc, parts)
@@ -788,6 +792,11 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 			load_heap(part);
 		else if (strcmp(part->name, PAXOS_DATABASE_TABLE) == 0)
 			paxos_source_copy_rows(paxos_database_table(), part, false);
+		else if (strcmp(part->name, PAXOS_LARGE_OBJECT_TABLE) == 0)
+		{
+			if (!paxos_witness)
+				paxos_source_read_pieces(part, paxos_large_objects_load_piece);
+		}
 		else if (strcmp(part->name, "configuration") == 0)
 		{
 			run(psprintf("DELETE FROM paxos.configuration WHERE slot <= " UINT64_FORMAT,

@@ -44,8 +44,8 @@ my @tags = PaxosCluster::Node::slurp("$include/tcop/cmdtaglist.h") =~ /^PG_CMDTA
 cmp_ok(scalar @tags, '>', 180, "PostgreSQL's command tags");
 is(join(', ', grep { !$class_of{$_} } @tags), '', '... are all classified');
 
-# Their effect on other nodes is not one on the database's catalogs or rows, and has tests of its own.
-my %tried = map { $_ => 1 } 'LOCK TABLE', 'NOTIFY', grep { /^SELECT FOR/ } @tags;
+# Their effect on other nodes comes later, or is not one on the database's catalogs or rows, and has tests of its own.
+my %tried = map { $_ => 1 } 'ANALYZE', 'LOCK TABLE', 'NOTIFY', grep { /^SELECT FOR/ } @tags;
 
 my $c = PaxosCluster->new(nodes => 2, conf => "max_prepared_transactions = 1\nallow_in_place_tablespaces = on\nautovacuum = off");
 $c->await_followers;
@@ -55,7 +55,6 @@ $n1->sql(<<'SQL');
 CREATE LANGUAGE tongue HANDLER plpgsql_call_handler;
 CREATE TRANSFORM FOR point LANGUAGE sql (FROM SQL WITH FUNCTION prsd_lextype(internal));
 CREATE ACCESS METHOD pile TYPE TABLE HANDLER heap_tableam_handler;
-SELECT lo_create(4711);
 SQL
 $n1->sql('SELECT paxos_replicate_new_objects()');
 $n1->sql('CREATE TABLE t (id int PRIMARY KEY, v int); ALTER TABLE t OWNER TO boss');
@@ -117,7 +116,7 @@ is(join(', ', grep { !$changed{$_} } map { "pg_$_" } @{ $catalogs{replicated} })
 is(join(', ', grep { $class_of_catalog{$_} ne 'replicated' } sort keys %changed), '', '... and no other');
 
 # What the page says beside its tables.
-is(observe($_), 'rejected', $_) for 'CREATE TYPE base', 'SELECT lo_create(0)', q{SELECT lo_from_bytea(0, 'x')};
+is(observe('CREATE TYPE base'), 'rejected', 'CREATE TYPE base');
 is(observe($_), 'local with a warning', $_)
   for 'ALTER TEXT SEARCH CONFIGURATION english DROP MAPPING FOR email', 'REVOKE ALL ON FUNCTION pg_sleep FROM PUBLIC',
   q{COMMENT ON EXTENSION plpgsql IS 'other'};
@@ -255,7 +254,6 @@ DISCARD SEQUENCES
 DISCARD TEMP
 DISCARD ALL
 VACUUM t
-ANALYZE t
 CLUSTER t USING t_pkey
 REINDEX TABLE t
 CHECKPOINT
@@ -297,6 +295,7 @@ ALTER LANGUAGE tongue RENAME TO speech
 DROP LANGUAGE speech
 DROP TRANSFORM FOR point LANGUAGE sql
 DROP ACCESS METHOD pile
+SELECT lo_create(4711)
 ALTER LARGE OBJECT 4711 OWNER TO boss
 
 CREATE MATERIALIZED VIEW stored AS SELECT 1 WITH NO DATA

@@ -82,11 +82,10 @@ CREATE ACCESS METHOD bad TYPE TABLE HANDLER heap_tableam_handler;
 CREATE TABLE bad.stored (id int PRIMARY KEY) USING bad;
 CREATE TYPE bad.shell;
 CREATE LANGUAGE bad HANDLER plpgsql_call_handler;
-SELECT lo_create(4711);
 END
 $n2->sql('CREATE TABLE counter ()');
 my @expected = (
-	qr/^language bad: .*cannot be replicated/, qr/^large object 4711: /,
+	qr/^language bad: .*cannot be replicated/,
 	qr/^other members: .*table public.counter exists there/,
 	qr/^materialized view bad.summary: column "c" of type regtype/,
 	qr/^table bad.code: the values of the partition key/, qr/^table bad.noon: the values of index "by_hour"/,
@@ -98,7 +97,7 @@ my @found = split /\n/, $n1->sql("SET TimeZone = 'UTC+2'; $obstacles");
 is(scalar @found, scalar @expected, 'the dry run lists all obstacles, and nothing that merely uses one') or diag(join "\n", @found);
 for my $pattern (@expected) { is(scalar(grep { $_ =~ $pattern } @found), 1, "obstacle $pattern") }
 $n1->fails($convert, '0A000', qr/because of \d+ obstacles.*bad\.columns/s, 'the conversion names them');
-$n1->sql('DROP SCHEMA bad CASCADE; DROP ACCESS METHOD bad; DROP LANGUAGE bad; SELECT lo_unlink(4711)');
+$n1->sql('DROP SCHEMA bad CASCADE; DROP ACCESS METHOD bad; DROP LANGUAGE bad');
 $n2->sql('DROP TABLE counter');
 is_as_before('after obstacles');
 
