@@ -1,4 +1,4 @@
--- What comes without a statement - here logical replication - meets the backstop.
+-- What comes without a statement - here logical replication - is announced by the backstop.
 \c postgres
 CREATE TABLE target (id int PRIMARY KEY, v int);
 INSERT INTO target VALUES (1, 1);
@@ -10,21 +10,19 @@ SELECT format('host=%s port=%s dbname=postgres', current_setting('unix_socket_di
 CREATE TABLE target (id int PRIMARY KEY, v int) USING paxos;
 SELECT applied FROM paxos_upsert('target', '{"id": 1, "v": 1}');
 CREATE SUBSCRIPTION regress_paxos CONNECTION :'conninfo' PUBLICATION changes
-    WITH (create_slot = false, slot_name = 'regress_paxos', copy_data = false, disable_on_error = true);
+    WITH (create_slot = false, slot_name = 'regress_paxos', copy_data = false);
 \c postgres
 UPDATE target SET v = 2;
 \c contrib_regression
--- it gives up by itself at the first error
 DO $$
 BEGIN
     FOR i IN 1 .. 6000 LOOP
-        EXIT WHEN NOT (SELECT subenabled FROM pg_subscription WHERE subname = 'regress_paxos');
+        EXIT WHEN (SELECT v = 2 FROM target);
         PERFORM pg_sleep(0.01);
     END LOOP;
 END $$;
-SELECT subenabled FROM pg_subscription WHERE subname = 'regress_paxos';
 SELECT * FROM target;
-SELECT applied, current FROM paxos_update_if('target', '{"id": 1}', '{"v +=": 5}', '{"v": 1}');
+SELECT applied, current FROM paxos_update_if('target', '{"id": 1}', '{"v +=": 5}', '{"v": 2}');
 -- A statement is known to be captured, and its rows are not locked for the backstop to look at them first.
 DO $$
 DECLARE
@@ -36,6 +34,7 @@ BEGIN
         END IF;
     END LOOP;
 END $$;
+ALTER SUBSCRIPTION regress_paxos DISABLE;
 ALTER SUBSCRIPTION regress_paxos SET (slot_name = NONE);
 DROP SUBSCRIPTION regress_paxos;
 DROP TABLE target;

@@ -58,6 +58,7 @@
 #include "large_objects/statement.h"
 #include "large_objects/watch.h"
 #include "leases/cascade.h"
+#include "logical/subscribed.h"
 #include "reads/read_consistency.h"
 #include "reads/read_only_report.h"
 #include "roles/other_database.h"
@@ -316,11 +317,16 @@ static PaxosAccessHandler *const access_chain[] = {
 
 /* Then these, if an object is created, altered or dropped. */
 static PaxosAccessHandler *const change_chain[] = {
-	paxos_own_access_check_trigger, paxos_explicit_operators_access,
-	paxos_journal_drop_access,      paxos_cascade_access,
-	paxos_subject_access,           paxos_reindex_access,
+	paxos_own_access_check_trigger,
+	paxos_explicit_operators_access,
+	paxos_journal_drop_access,
+	paxos_cascade_access,
+	paxos_subject_access,
+	paxos_reindex_access,
+	paxos_subscribed_access,
 	paxos_index_builder_access, /* from here on, a handler can make the new object visible */
-	paxos_index_build_access,       paxos_derived_key_access,
+	paxos_index_build_access,
+	paxos_derived_key_access,
 };
 
 static void

@@ -8,7 +8,7 @@
  * INSERT, UPDATE, DELETE, MERGE and row locks (to announce them to writeset/capture.c), the object
  * access hook for what a statement does on the side (DROP SCHEMA CASCADE, DROP
  * OWNED, REASSIGN OWNED) and for new local objects that would depend on a
- * consensus table.  What never was a statement - logical replication's apply,
+ * consensus table.  What never was a statement - a subscription (logical/subscriber.c),
  * other extensions, code that calls the executor's row functions - meets the
  * backstop: internal BEFORE triggers on every consensus table, ENABLE ALWAYS.
  * The learner's own row functions do not fire triggers; rows of a table that has been
@@ -87,6 +87,7 @@
 #include "large_objects/statement.h"
 #include "leases/advisory.h"
 #include "leases/session.h"
+#include "logical/subscriber.h"
 #include "roles/origin.h"
 #include "sequences/serial.h"
 #include "table_locks/statement.h"
@@ -659,6 +660,8 @@ paxos_backstop(PG_FUNCTION_ARGS)
 		ereport(ERROR, (errcode(ERRCODE_E_R_I_E_TRIGGER_PROTOCOL_VIOLATED),
 						errmsg("paxos.backstop() must be called as a trigger")));
 	paxos_require_preload();
+	if (paxos_subscriber_announce(data) && TRIGGER_FIRED_BY_TRUNCATE(data->tg_event))
+		return PointerGetDatum(NULL);
 	if (TRIGGER_FIRED_FOR_ROW(data->tg_event) &&
 		paxos_writeset_captures(RelationGetRelid(data->tg_relation)))
 	{

@@ -87,6 +87,9 @@
 #include "large_objects/apply.h"
 #include "large_objects/catalog.h"
 #include "large_objects/snapshot.h"
+#include "logical/progress.h"
+#include "logical/slots.h"
+#include "logical/subscribed.h"
 #include "privileges/snapshot.h"
 #include "replicated/database.h"
 #include "replicated/own_table.h"
@@ -328,13 +331,14 @@ swap_heap(PaxosSourcePart *part)
 	CommandCounterIncrement();
 }
 
-/* The consensus tables of before, but for the extension's own, go. */
-static void
+/* The consensus tables of before, but for the extension's own, go.  Returns their former paxos_subscribed_tables(). */
+static List *
 drop_old_tables(PaxosSnapshotSequences *sequences)
 {
 	MemoryContext old = CurrentMemoryContext;
 	int64 *ids;
 	Oid *relids;
+	List *subscribed;
 	uint64 n;
 
 	if (SPI_connect() != SPI_OK_CONNECT)
@@ -364,6 +368,7 @@ drop_old_tables(PaxosSnapshotSequences *sequences)
 		if (paxos_lock_for_apply(relids[i], AccessExclusiveLock))
 			paxos_sequences_remember(sequences, ids[i], relids[i]);
 	}
+	subscribed = paxos_subscribed_tables();
 	for (uint64 i = 0; i < n; i++)
 	{
 		if (paxos_lock_for_apply(relids[i], AccessExclusiveLock))
@@ -371,6 +376,7 @@ drop_old_tables(PaxosSnapshotSequences *sequences)
 		else
 			run(psprintf("DELETE FROM paxos.tables WHERE table_id = " INT64_FORMAT, ids[i]));
 	}
+	return subscribed;
 }
 
 /*
@@ -574,8 +580,9 @@ begin_settings(void)
 static bool
 is_replaced(const char *name)
 {
-	static const char *const names[] = {"request",  "window", "set_part",
-										"recorded", "change", "sequence_range"};
+	static const char *const names[] = {"request",           "window", "set_part",
+										"recorded",          "change", "sequence_range",
+										PAXOS_PROGRESS_TABLE};
 
 	for (int i = 0; i < lengthof(names); i++)
 	{
@@ -712,6 +719,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	List *objects;
 	List *dropped_roles;
 	List *published;
+	List *subscribed = NIL;
 	List *schemas_aside = NIL;
 	PaxosSnapshotSequences sequences = {cxt};
 	bool early;
@@ -759,7 +767,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	{
 		paxos_matviews_to_tables();
 		(void) paxos_objects_drop(objects, true);
-		drop_old_tables(&sequences);
+		subscribed = drop_old_tables(&sequences);
 		schemas_aside = paxos_objects_drop(objects, false);
 	}
 	paxos_objects_load_schemas(objects, schemas_aside);
@@ -774,6 +782,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 		paxos_own_table_clear("subscription");
 	if (!comes(parts, PAXOS_KV_VERSION_TABLE_ID))
 		paxos_own_table_clear("kv_version");
+	paxos_own_table_clear(PAXOS_PROGRESS_TABLE);
 	paxos_database_clear();
 	paxos_large_objects_drop();
 
@@ -823,7 +832,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	{
 		paxos_matviews_to_tables();
 		(void) paxos_objects_drop(objects, true);
-		drop_old_tables(&sequences);
+		subscribed = drop_old_tables(&sequences);
 	}
 	foreach (lc, parts)
 	{
@@ -843,7 +852,9 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	finish_loading(parts, objects, objects, &sequences, schemas);
 	paxos_impostors_end();
 	paxos_roles_drop(dropped_roles);
+	paxos_subscribed_restore(subscribed);
 	store_state(state);
+	paxos_slots_invalidate();
 	PopActiveSnapshot();
 
 	paxos_acceptor_lock_acquire();

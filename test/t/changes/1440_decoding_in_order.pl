@@ -172,4 +172,21 @@ for my $table (qw(parent child outbox bag place low high))
 {
 	is($n1->sql("SELECT bool_and(agrees) FROM paxos_verify('$table')"), 't', "the nodes agree on $table");
 }
+
+# ---- a snapshot (src/logical/slots.c) ----
+
+$n3->sql('CREATE PUBLICATION everything FOR TABLE outbox');
+$n3->sql(q{SELECT FROM pg_create_logical_replication_slot('active', 'pgoutput')});
+$n3->sql('CREATE SUBSCRIPTION active CONNECTION $$' . $n3->conninfo . '$$ PUBLICATION everything WITH (create_slot = false, copy_data = false)',
+	database => 'plain');
+$n3->poll_sql(q{SELECT active FROM pg_replication_slots WHERE slot_name = 'active'});
+$n3->sql('SELECT paxos_resync()');
+$n3->poll_sql('SELECT state FROM paxos.snapshot_progress', 'loaded');
+$n3->kill9;
+$n3->start;
+is($n3->sql(q{SELECT string_agg(slot_name, ' ' ORDER BY slot_name) FROM pg_replication_slots WHERE wal_status = 'lost'}),
+	'active postgres', 'a snapshot invalidates the slots of its database, also one that is in use');
+$n3->fails(q{SELECT pg_logical_slot_get_changes('postgres', NULL, NULL)}, '55000', qr/can(not| no longer) .*replication slot/, 'its consumer is told');
+$n3->sql(q{SELECT pg_drop_replication_slot('postgres'); SELECT FROM pg_create_logical_replication_slot('postgres', 'test_decoding')});
+decodes_alike('a new slot', q{BEGIN; INSERT INTO outbox VALUES (1, 'again'); DELETE FROM outbox; COMMIT});
 done_testing();
