@@ -11,7 +11,7 @@
  *	- no lock is lost.
  * No node commits under a lock that it has lost, or is granted a row that another holds.  The victim is known to be
  * unfit if it should be, and commits again when the fault has ended.  A leader that loses packets gets more time, because
- * it learns of that only from chance delays of a majority.
+ * it learns of that only from chance delays of a majority.  At the end, one node drains (§ 6.7).
  *
  * This file also compiles with the core of release 1.2, which must fail (make check-1.2).
  *
@@ -140,6 +140,7 @@ static struct
 	Fault fault;
 	px_usec fault_at;
 	px_node victim;
+	px_node draining;
 	bool eager;   /* the victim's client does not think, and so attracts the roles */
 	bool hot_row; /* all clients want the same row */
 	bool
@@ -282,6 +283,7 @@ tick_locks(px_node n, px_lock_view view)
 			px_locks_prefers(world.nodes[n].locks, world.ballot, other))
 			elect(other);
 	}
+	view.draining = n == world.draining;
 	view.lag_us = TIMEOUT_US;
 	view.heartbeat_us = HEARTBEAT_US;
 	view.config = &world.config;
@@ -669,6 +671,22 @@ set_up(uint64_t seed, Fault fault)
 	elect(1);
 }
 
+/* A node that drains keeps its locks, and the others take its roles. */
+static void
+drain(px_node n)
+{
+#ifdef PX_FITNESS_H
+	world.draining = n;
+	expect(run_for(TIMEOUT_US) > 0, "nothing is committed while a node drains");
+	expect(world.leader != n, "a draining node leads");
+	EACH_NODE(other)
+	{
+		expect(px_locks_manager(world.nodes[other].locks) != n, "a draining node grants locks");
+		expect(grade(other, n) == PX_FIT_BUT_SLOW, "a draining node is not graded as slow");
+	}
+#endif
+}
+
 static const char *
 run(uint64_t seed, Fault fault)
 {
@@ -711,6 +729,7 @@ run(uint64_t seed, Fault fault)
 	expect(2 * run_for(counted_us) >= before,
 		   "the rate of a healthy node is halved when the victim returns");
 	expect(world.nodes[world.victim].commits > 1, "the victim does not return");
+	drain((px_node) (1 + below(world.config.n_members)));
 	return world.wrong;
 }
 

@@ -153,6 +153,8 @@ open_for_recovery(void)
 		fail(EXIT_USAGE, "This server has not loaded paxos_ext.",
 			 "Name the cluster's database with --dbname.", "no database specified");
 	use_database(database);
+	if (options.address != NULL)
+		check_no_other_cluster(database);
 	if (extension_schema(server.conn) == NULL ||
 		PQntuples(query_extension(server.conn, "SELECT FROM paxos.node")) == 0)
 		fail_no_cluster();

@@ -18,6 +18,7 @@
 #include "prepare.h"
 #include "progress.h"
 #include "report.h"
+#include "restart.h"
 #include "server.h"
 
 static Preparation preparation;
@@ -96,6 +97,12 @@ wait_step(const void *argument)
 	wait_until_caught_up(true);
 }
 
+static void
+verify_step(const void *argument)
+{
+	reload_and_verify(preparation.address);
+}
+
 /* 'self' is NULL if the server cannot say who it is yet. */
 static void
 plan_server(const Member *self)
@@ -111,9 +118,13 @@ plan_server(const Member *self)
 		return;
 	}
 	p->database = server.database;
-	p->address = self != NULL && options.address == NULL
-					 ? self->address
-					 : chosen_address((int) strtol(server_setting("port"), NULL, 10));
+	if (self != NULL && options.address == NULL)
+	{
+		p->address = self->address;
+		plan_add(verify_step, NULL, "check that %s leads to this server", address_text(p->address));
+		return;
+	}
+	p->address = chosen_address((int) strtol(server_setting("port"), NULL, 10));
 	plan_preparation(p);
 }
 

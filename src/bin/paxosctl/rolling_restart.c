@@ -25,15 +25,20 @@
 static const char **databases;
 static bool has_drained = false;
 
-static bool
-is_draining(const Member *member)
+/* NULL if the member's vote can be counted on. */
+static const char *
+why_no_vote(const Member *member)
 {
+	if (!member_is_up(member))
+		return member_state(member);
 	for (int i = 0; i < PQntuples(member->alarms); i++)
 	{
 		if (equal(field(member->alarms, i, "alarm"), "draining"))
-			return true;
+			return "draining";
+		if (equal(field(member->alarms, i, "alarm"), "log not written"))
+			return "unable to write its log";
 	}
-	return false;
+	return NULL;
 }
 
 static void
@@ -49,11 +54,10 @@ check_majority_stays(const Cluster *cluster)
 	{
 		if (!m->voter || m->self)
 			continue;
-		if (member_is_up(m) && !is_draining(m))
+		if (why_no_vote(m) == NULL)
 			rest.voters_up++;
 		else
-			append(&missing, "  Member \"%s\" is %s.", m->name,
-				   is_draining(m) ? "draining" : member_state(m));
+			append(&missing, "  Member \"%s\" is %s.", m->name, why_no_vote(m));
 	}
 	if (!has_quorum(&rest))
 		fail(EXIT_NO_QUORUM,

@@ -59,6 +59,15 @@ $n1->start;
 $n1->poll_sql('SELECT can_write FROM paxos_health()');
 is(chosen('web', 'read-write'), 1, 'after a restart it serves clients again');
 
+# ---- table locks and DDL of another node's transaction outlast the node ----
+my $migration = $n2->session;
+$migration->query('BEGIN; ALTER TABLE t ADD w int; CREATE TABLE u (id int PRIMARY KEY)');
+$n1->sql('SELECT paxos_drain()');
+$n1->restart;
+is($migration->query('UPDATE t SET w = 1; COMMIT; SELECT sum(w) FROM t'), 3, 'a migration on another node commits');
+$migration->close;
+$n1->poll_sql('SELECT can_write FROM paxos_health()');
+
 # ---- a session that nobody disconnects ends by itself ----
 $open = $n1->session;
 $open->query('BEGIN');
