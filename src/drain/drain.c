@@ -27,6 +27,7 @@
 #include "drain/clients.h"
 #include "drain/state.h"
 #include "reads/read_lease.h"
+#include "reads/read_lease.h"
 #include "row_locks/manager.h"
 #include "sequences/nextval.h"
 #include "session/fitness.h"
@@ -116,14 +117,17 @@ reaches_successor(void)
 	return found;
 }
 
-/* The grade shows that the leader knows, and so will not give this node a role again. */
+/*
+ * The grade shows that the leader knows, and so will not give this node a role again.  The tick that has told it has
+ * also given back the row locks that no transaction uses.
+ */
 static bool
 has_no_role(void)
 {
 	px_node self = paxos_shared->node_id;
 
 	return reaches_leader() && paxos_leader_known() != self && paxos_grade(self) != PX_FIT &&
-		   paxos_lock_manager_node() != self;
+		   paxos_lock_manager_node() != self && !paxos_read_lease_is_held();
 }
 
 static bool
