@@ -26,6 +26,7 @@
 
 #include "base/clusters.h"
 #include "base/compat.h"
+#include "base/own_objects.h"
 #include "drain/clients.h"
 #include "drain/joining.h"
 #include "drain/state.h"
@@ -80,12 +81,14 @@ at_exit(int code, Datum arg)
 	paxos_drain_spare_session();
 }
 
+/* paxosctl asks other members with the nodes' role. */
 static bool
 may_watch(const char *user_name)
 {
 	Oid role = get_role_oid(user_name, true);
 
-	return OidIsValid(role) && (superuser_arg(role) || paxos_role_belongs(role, ROLE_PG_MONITOR));
+	return OidIsValid(role) && (superuser_arg(role) || paxos_role_belongs(role, ROLE_PG_MONITOR) ||
+								paxos_role_belongs(role, get_role_oid(PAXOS_PEER_ROLE, true)));
 }
 
 void
