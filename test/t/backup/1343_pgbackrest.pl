@@ -8,7 +8,7 @@ use Test::More;
 my $c = empty_servers(5);
 my ($db1, $db2, $db4, $db5, $db6) = $c->nodes;
 my $dir = $c->{dir};
-my @pgbackrest = ('pgbackrest', "--config=$dir/pgbackrest.conf", '--stanza=app');
+my @options = ("--config=$dir/pgbackrest.conf", '--stanza=app');
 
 sub configure_for
 {
@@ -20,30 +20,29 @@ sub configure_for
 
 sub pgbackrest
 {
-	my ($n, @arguments) = @_;
-	my $r = finish_program(start_program($n, [ @pgbackrest, @arguments ]));
-	die "pgbackrest @arguments:\n$r->{out}\n$r->{err}\n" if $r->{code};
+	my ($command) = @_;
+	system('pgbackrest', @options, $command) == 0 or die "pgbackrest $command has failed\n";
 	return;
 }
 
 # ---- a cluster, and a backup of db2 ----
 configure_for($db2);
 my $plain = slurp($db4->datadir . '/postgresql.conf');
-$db2->conf("unix_socket_directories = '$dir'\narchive_mode = on\narchive_command = '@pgbackrest archive-push %p'");
+$db2->conf("unix_socket_directories = '$dir'\narchive_mode = on\narchive_command = 'pgbackrest @options archive-push %p'");
 spew($_, "local all postgres trust\n" . slurp($_) . "\n") for $db2->datadir . '/pg_hba.conf';
 $db2->restart;
-pgbackrest($db2, 'stanza-create');
+pgbackrest('stanza-create');
 ctl_ok($db1, [ 'init', @here, qw(--dbname app --replicate-database --restart) ], 'init');
 join_cluster($db2, invite($db1));
 $c->{database} = 'app';
 $db1->sql(q{CREATE ROLE web; CREATE TABLE orders (id serial PRIMARY KEY, item text); ALTER TABLE orders OWNER TO web;
 	INSERT INTO orders (item) SELECT 'item ' || g FROM generate_series(1, 1000) g});
-pgbackrest($db2, 'backup');
+pgbackrest('backup');
 $db1->sql(q{INSERT INTO orders (item) VALUES ('after the backup')});
 my $contents = q{SELECT count(*), md5(string_agg(o::text, ',' ORDER BY id)), (SELECT tableowner FROM pg_tables WHERE tablename = 'orders') FROM orders o WHERE item IS NOT NULL};
 my $expected = $db2->sql($contents);
 $db2->sql('CHECKPOINT');
-pgbackrest($db2, 'check');
+pgbackrest('check');
 
 ctl_fails($db2, [qw(recover --accept-loss)], 1, qr/the cluster has a quorum/, 'a cluster that works is not recovered');
 my $authority = slurp($db2->datadir . '/paxosctl/ca.crt');
@@ -58,7 +57,7 @@ configure_for($db4);
 # As on Debian, the new server starts with a configuration file of its own, which knows nothing of paxos_ext.
 spew("$db4->{dir}/postgresql.conf", "$plain\n");
 my %here = (
-	'pgbackrest --stanza=app' => "@pgbackrest",
+	'pgbackrest --stanza=app' => "pgbackrest @options",
 	'pg_ctlcluster 15 main start' => "pg_ctl start -s -l '" . $db4->logfile . "' -o '-c config_file=$db4->{dir}/postgresql.conf'",
 	'--address db4.example.org' => "@here --name db4",
 	map { ("ssh $_->[0].example.org paxosctl join" => "paxosctl join @here --name $_->[0] -D '" . $_->[1]->datadir . "'") } [ db5 => $db5 ], [ db6 => $db6 ]);
