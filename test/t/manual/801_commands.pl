@@ -26,11 +26,11 @@ my %catalogs = (
 	replicated => [
 		qw(aggregate amop amproc attrdef attribute auth_members authid cast class collation constraint conversion database db_role_setting
 		  default_acl depend description enum event_trigger extension foreign_data_wrapper foreign_server foreign_table index inherits init_privs
-		  namespace opclass operator opfamily partitioned_table policy proc publication publication_namespace publication_rel range rewrite
+		  largeobject largeobject_metadata namespace opclass operator opfamily partitioned_table policy proc publication publication_namespace publication_rel range rewrite
 		  sequence shdepend shdescription statistic_ext trigger ts_config ts_config_map ts_dict ts_parser ts_template type user_mapping)
 	],
 	'local by nature' => [qw(parameter_acl replication_origin statistic statistic_ext_data subscription subscription_rel tablespace)],
-	rejected => [qw(am language largeobject largeobject_metadata seclabel shseclabel transform)]);
+	rejected => [qw(am language seclabel shseclabel transform)]);
 my %class_of_catalog;
 for my $kind (keys %catalogs)
 {
@@ -295,7 +295,7 @@ ALTER LANGUAGE tongue RENAME TO speech
 DROP LANGUAGE speech
 DROP TRANSFORM FOR point LANGUAGE sql
 DROP ACCESS METHOD pile
-SELECT lo_create(4711)
+SELECT lo_from_bytea(4711, 'large')
 ALTER LARGE OBJECT 4711 OWNER TO boss
 
 CREATE MATERIALIZED VIEW stored AS SELECT 1 WITH NO DATA
