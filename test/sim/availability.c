@@ -508,8 +508,11 @@ request(px_node n, Client *c)
 	px_locks *locks = world.nodes[n].locks;
 	px_slot slot;
 
+	/* An eager client should attract the manager, so it must not get by with a lock that its node keeps. */
+	uint64_t own_row = world.eager && n == world.victim ? world.now : n;
+
 	(void) px_locks_request(
-		locks, &(px_lock){.key = world.hot_row ? 1 : n, .owner = 1, .modes = PX_LOCK_UPDATE});
+		locks, &(px_lock){.key = world.hot_row ? 1 : own_row, .owner = 1, .modes = PX_LOCK_UPDATE});
 	expect(px_locks_state(locks, 1, 0, &slot) != PX_LOCK_GRANTED || !is_held_by_healthy_node(n),
 		   "a former manager grants a row that another node holds");
 	enter(c, LOCKING);
