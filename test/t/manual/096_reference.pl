@@ -72,7 +72,7 @@ for my $name (sort keys %function)
 # Views, and tables that everybody may read, with their columns; and the type of results.
 my %relation;
 for (split /\n/, $n->sql(<<~"END"))
-	SELECT c.relname, c.relkind IN ('v', 'c') OR c.relname IN ('kv', 'large_object', 'replicated_role', 'tables'), string_agg(a.attname || ' ' || format_type(a.atttypid, a.atttypmod), ',' ORDER BY a.attnum)
+	SELECT c.relname, c.relkind IN ('v', 'c') OR c.relname IN ('kv', 'replicated_role', 'tables'), string_agg(a.attname || ' ' || format_type(a.atttypid, a.atttypmod), ',' ORDER BY a.attnum)
 	FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0
 	WHERE c.oid IN (SELECT d.objid FROM $members = 'pg_class'::regclass) OR c.reltype = 'paxos_result'::regtype GROUP BY c.oid
 	END
