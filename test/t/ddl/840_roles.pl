@@ -143,8 +143,8 @@ like($n1->try("ALTER ROLE $_ CONNECTION LIMIT 100")->{err}, qr/NOTICE: .*role "$
 is($n2->sql(q{SELECT max(rolconnlimit) FROM pg_roles WHERE rolname IN ('node', 'postgres')}), -1, 'and is changed on one node only');
 $n1->sql('ALTER ROLE node CONNECTION LIMIT -1');
 $n1->sql('CREATE ROLE local_peer IN ROLE paxos_peer; SET paxos.ddl = tables; CREATE ROLE local_one');
-$n1->sql('CREATE ROLE by_createuser LOGIN IN ROLE readers', database => 'template1');
-is(join('', map { has_role($n2, $_) } qw(local_peer local_one by_createuser)), '000', 'peers, paxos.ddl = tables and other databases make local roles');
+$n1->sql('CREATE ROLE by_createuser LOGIN IN ROLE readers', database => 'template1', options => '-c paxos.ddl=tables');
+is(join('', map { has_role($n2, $_) } qw(local_peer local_one by_createuser)), '000', 'peers, and paxos.ddl = tables in any database, make local roles');
 $n1->sql('ALTER ROLE by_createuser');
 same_roles('a superuser replicates a local role by naming it', $n1, $n2, $witness);
 $witness->fails('CREATE ROLE here', '55000', qr/witness/, 'a witness refuses the statement');

@@ -10,7 +10,7 @@ my $c = PaxosCluster->new(nodes => 3);
 my ($n1, $n2, $n3) = $c->nodes;
 $n1->sql('SELECT paxos_replicate_database()');
 $n1->sql('CREATE ROLE manager LOGIN CREATEROLE');
-sub locally { my ($n, $sql, @options) = @_; return $n->sql($sql, database => 'template1', @options); }
+sub locally { my ($n, $sql, @options) = @_; return $n->sql($sql, database => 'template1', options => '-c paxos.ddl=tables', @options); }
 
 sub members
 {

@@ -16,7 +16,7 @@ sub joins_after
 	my ($n1) = $c->nodes;
 	$n1->sql('CREATE ROLE app LOGIN; GRANT CREATE ON DATABASE postgres TO app; SELECT paxos_replicate_database()');
 	$n1->sql('GRANT CREATE ON SCHEMA public TO app');
-	$n1->sql('CREATE ROLE local_role', database => 'template1');
+	$n1->sql('CREATE ROLE local_role', database => 'template1', options => '-c paxos.ddl=tables');
 	$n1->sql($sql, %app);
 
 	my $n2 = $c->add_server;

@@ -36,7 +36,7 @@ $_->close for $holder, $other;
 
 # ---- reserved roles ----
 
-$n2->sql('CREATE ROLE paxos_invited ROLE victim', database => 'template1', user => 'manager');
+$n2->sql('CREATE ROLE paxos_invited ROLE victim', database => 'template1', options => '-c paxos.ddl=tables', user => 'manager');
 $n1->sql('ALTER ROLE victim CONNECTION LIMIT 5');
 $c->await_equal;
 is($n2->sql(q{SELECT rolconnlimit FROM pg_roles WHERE rolname = 'victim'}), 5, 'membership in a group of that name does not make a role an invitation');
@@ -45,12 +45,12 @@ is($n2->sql(q{SELECT rolconnlimit FROM pg_roles WHERE rolname = 'victim'}), 5, '
 
 my $LARGE = q{SELECT set_config('search_path', repeat('x', 2000000), false) IS NULL; ALTER ROLE app SET search_path FROM CURRENT};
 my $SETTINGS = q{SELECT left(rolconfig::text, 40) FROM pg_roles WHERE rolname = 'app'};
-$n2->sql($LARGE, database => 'template1', user => 'app');
+$n2->sql($LARGE, database => 'template1', options => '-c paxos.ddl=tables', user => 'app');
 $n1->sql(q{ALTER ROLE app SET work_mem = '3MB'}, user => 'app');
 $c->await_equal;
 is($n2->sql($SETTINGS), '{work_mem=3MB}', 'an oversized local setting makes room for replicated ones');
 
-$n1->sql($LARGE, database => 'template1', user => 'app');
+$n1->sql($LARGE, database => 'template1', options => '-c paxos.ddl=tables', user => 'app');
 PaxosSchema::resync($c, $n2);
 is($n2->sql($SETTINGS), '{work_mem=3MB}', 'and is left out of a snapshot');
 ok($n1->try('SELECT paxos_replicate_database()')->{ok}, 'and of paxos_replicate_database()');

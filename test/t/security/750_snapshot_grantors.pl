@@ -9,7 +9,7 @@ use Test::More;
 my $c = PaxosCluster->new(nodes => 1);
 my ($n1) = $c->nodes;
 $n1->sql('CREATE ROLE holder; CREATE ROLE first; CREATE ROLE second; CREATE ROLE friend; SELECT paxos_replicate_database()');
-$n1->sql('CREATE ROLE local_holder', database => 'template1');
+$n1->sql('CREATE ROLE local_holder', database => 'template1', options => '-c paxos.ddl=tables');
 $n1->sql(<<'END');
 CREATE SCHEMA closed; GRANT USAGE ON SCHEMA closed TO holder;
 CREATE TABLE closed.t (id serial); CREATE FUNCTION closed.f() RETURNS int RETURN 1;

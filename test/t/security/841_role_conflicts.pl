@@ -10,7 +10,7 @@ my $c = PaxosCluster->new(nodes => 3);
 my ($n1, $n2, $n3) = $c->nodes;
 $n1->sql('SELECT paxos_replicate_database()');
 $n1->sql('CREATE ROLE app LOGIN; CREATE ROLE manager LOGIN CREATEROLE; CREATE ROLE reader LOGIN IN ROLE pg_read_all_data, pg_monitor; CREATE TABLE t (id int PRIMARY KEY)');
-sub locally { my ($n, $sql) = @_; return $n->sql($sql, database => 'template1'); }
+sub locally { my ($n, $sql) = @_; return $n->sql($sql, database => 'template1', options => '-c paxos.ddl=tables'); }
 sub attribute { my ($n, $role, $what) = @_; return $n->sql("SELECT $what FROM pg_authid WHERE rolname = '$role'"); }
 
 # ---- privileges ----

@@ -12,7 +12,7 @@ sub set_path
 {
 	my ($role, $where, $length) = @_;
 	$n1->sql("SELECT set_config('search_path', repeat('x', $length), false) IS NULL; ALTER ROLE $role $where SET search_path FROM CURRENT",
-		database => 'template1', user => $role);
+		database => 'template1', options => '-c paxos.ddl=tables', user => $role);
 	return;
 }
 

@@ -8,13 +8,13 @@ use Test::More;
 my $c = PaxosCluster->new(nodes => 2);
 my ($n1, $n2) = $c->nodes;
 $n1->sql('SELECT paxos_replicate_database()');
-$n1->sql('CREATE ROLE app LOGIN; CREATE ROLE edge LOGIN', database => 'template1');
+$n1->sql('CREATE ROLE app LOGIN; CREATE ROLE edge LOGIN', database => 'template1', options => '-c paxos.ddl=tables');
 
 sub set_path
 {
 	my ($role, $where, $length, $database) = @_;
 	return $n1->try("SELECT set_config('search_path', repeat('x', $length), false) IS NULL; ALTER ROLE $role $where SET search_path FROM CURRENT",
-		database => $database // 'template1', user => $role)->{sqlstate};
+		$database ? (database => $database) : (database => 'template1', options => '-c paxos.ddl=tables'), user => $role)->{sqlstate};
 }
 
 sub state_of

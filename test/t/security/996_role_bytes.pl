@@ -15,7 +15,7 @@ $n1->sql(q{CREATE DATABASE latin TEMPLATE template0 ENCODING 'LATIN1' LOCALE 'C'
 sub in_latin
 {
 	my ($sql, $user) = @_;
-	return $n1->sql($sql, database => 'latin', user => $user);
+	return $n1->sql($sql, database => 'latin', options => '-c paxos.ddl=tables', user => $user);
 }
 
 sub set_path
@@ -50,7 +50,7 @@ is(state_of('large'), 'f|', 'the role arrives without it');
 my $MEMBERS = q{SELECT string_agg(md5(pg_get_userbyid(member)), ',') FROM pg_auth_members WHERE roleid = 'app'::regrole};
 is($n2->sql($MEMBERS), $n1->sql($MEMBERS), 'the name of a role arrives as it is');
 
-$n2->sql('ALTER ROLE app RESET ALL', database => 'template1');
+$n2->sql('ALTER ROLE app RESET ALL', database => 'template1', options => '-c paxos.ddl=tables');
 PaxosSchema::resync($c, $n2);
 is(state_of('app'), "t|$digest", 'a snapshot brings the setting');
 is($n2->sql($MEMBERS), $n1->sql($MEMBERS), 'and keeps the role');
