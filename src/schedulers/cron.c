@@ -16,14 +16,17 @@
 #include "access/heapam.h"
 #include "access/xact.h"
 #include "catalog/namespace.h"
+#include "executor/spi.h"
 #include "miscadmin.h"
 #include "storage/sinval.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
+#include "utils/rel.h"
 
 #include "base/shmem.h"
 #include "schedulers/cron.h"
 #include "schedulers/leader.h"
+#include "sequences/catalog.h"
 #include "tables/table.h"
 
 #define INTERVAL_US UINT64CONST(1000000)
@@ -46,12 +49,39 @@ paxos_cron_jobs(void)
 	return OidIsValid(jobs) && paxos_is_consensus_table(jobs) ? jobs : InvalidOid;
 }
 
+/* The launcher numbers its runs by calling nextval_oid(), which sees only this node's copy of the sequence. */
+static void
+continue_run_numbers(Oid schema)
+{
+	Oid sequence = get_relname_relid("runid_seq", schema);
+	bool isnull;
+	Datum last;
+
+	if (!OidIsValid(sequence))
+		return;
+	if (SPI_connect() != SPI_OK_CONNECT ||
+		SPI_execute("SELECT pg_catalog.max(runid) FROM cron.job_run_details", false, 0) !=
+			SPI_OK_SELECT)
+		elog(ERROR, "could not read cron.job_run_details");
+	last = SPI_getbinval(SPI_tuptable->vals[0], SPI_tuptable->tupdesc, 1, &isnull);
+	if (!isnull && paxos_sequence_position(sequence).value <= DatumGetInt64(last))
+		paxos_sequence_set_position(sequence, (px_sequence_position){DatumGetInt64(last), true});
+	SPI_finish();
+}
+
 static bool
 next_row_for_launcher(TableScanDesc scan, ScanDirection direction, TupleTableSlot *row)
 {
-	if (paxos_node_runs_jobs() || RelationGetRelid(scan->rs_rd) != paxos_cron_jobs())
+	if (RelationGetRelid(scan->rs_rd) != paxos_cron_jobs())
 		return heap_getnextslot(scan, direction, row);
-	ExecClearTuple(row);
+	if (!paxos_node_runs_jobs())
+	{
+		ExecClearTuple(row);
+		return false;
+	}
+	if (heap_getnextslot(scan, direction, row))
+		return true;
+	continue_run_numbers(RelationGetNamespace(scan->rs_rd));
 	return false;
 }
 
