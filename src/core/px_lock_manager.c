@@ -382,22 +382,6 @@ inquire_or_grant(px_locks *l, px_lock_ref ref)
 		act(l, PX_LOCK_SEND, question.node, PX_LOCK_MSG_INQUIRE, &question);
 }
 
-/* A request to keep a lock never waits. */
-static void
-decide_kept(px_locks *l, px_lock_ref ref)
-{
-	px_lock *request = px_lock_at(&l->table, ref);
-
-	if (px_lock_keep_is_free(&l->table, ref))
-		px_lock_grant(&l->table, request, 0);
-	else
-	{
-		request->state = PX_LOCK_BUSY;
-		px_lock_keep_discourage(keep(l), &l->table, request);
-	}
-	answer(l, request);
-}
-
 /* Returns whether a kept lock blocks the request.  None is granted while the request waits, so once is enough. */
 static bool
 recall_blockers(px_locks *l, const px_lock *request)
@@ -420,6 +404,23 @@ recall_blockers(px_locks *l, const px_lock *request)
 		act(l, PX_LOCK_REPLY, kept->node, PX_LOCK_MSG_RECALL, kept);
 	}
 	return any;
+}
+
+/* A request to keep a lock never waits.  But an idle kept intent lock must not stand in its way for long. */
+static void
+decide_kept(px_locks *l, px_lock_ref ref)
+{
+	px_lock *request = px_lock_at(&l->table, ref);
+
+	if (px_lock_keep_is_free(&l->table, ref))
+		px_lock_grant(&l->table, request, 0);
+	else
+	{
+		request->state = PX_LOCK_BUSY;
+		px_lock_keep_discourage(keep(l), &l->table, request);
+		(void) recall_blockers(l, request);
+	}
+	answer(l, request);
 }
 
 /* Returns whether it has granted the lock. */

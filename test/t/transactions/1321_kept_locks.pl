@@ -3,7 +3,7 @@
 #
 # Fails without each of these:
 #	a serial key is locked as drawn (paxos_lock_key_is_drawn) ("needs no message")
-#	an explicit key is not (paxos_number_is_drawn) ("the same explicit key")
+#	an explicit key is not (paxos_number_is_drawn) ("an explicit key has waited")
 #	a node that drains keeps nothing (may_keep) ("has drained")
 use strict;
 use warnings;
