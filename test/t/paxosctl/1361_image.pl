@@ -38,7 +38,8 @@ is($image->run('paxos-entrypoint.sh echo other'), "other\n", '... and runs other
 my $next = $image->derive("$images/next");
 my $builder = $image->derive("$images/build");
 $builder->run(q{sed -i "s/^default_version.*/default_version = '1.4'/" /source/paxos_ext.control && }
-	  . 'make -s -C /build -f /source/Makefile with_llvm=no COPT=-O0 PRETEND_NEXT=1 install DESTDIR=/next');
+	  . 'make -s -C /build -f /source/Makefile with_llvm=no COPT=-O0 PRETEND_NEXT=1 install DESTDIR=/next && '
+	  . 'rm /build/src/base/version.o /build/src/bin/paxosctl/options.o');
 $next->copy($builder->{root}, "/next/usr/$_/postgresql", "/usr/$_/postgresql/") for qw(lib share);
 
 # ---- the nodes ----
@@ -93,7 +94,7 @@ sub all_work
 for my $order ([ 1, 2, 3 ], [ 2, 1, 3 ], [ 3, 2, 1 ])
 {
 	# The first has the defaults: the database and the role postgres.
-	delete local @env{ $order->[0] == 1 ? qw(POSTGRES_DB POSTGRES_USER PGDATABASE PGUSER) : () };
+	local @env{qw(POSTGRES_DB POSTGRES_USER PGDATABASE PGUSER)} = $order->[0] == 1 ? ('', '', 'postgres', 'postgres') : qw(app shop app shop);
 	my @nodes = map { $all[ $_ - 1 ] } @$order;
 	for my $c (@nodes[ 0, 1 ])
 	{
