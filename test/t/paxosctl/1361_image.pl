@@ -39,7 +39,7 @@ my $next = $image->derive("$images/next");
 my $builder = $image->derive("$images/build");
 $builder->run(q{sed -i "s/^default_version.*/default_version = '1.4'/" /source/paxos_ext.control && }
 	  . 'make -s -C /build -f /source/Makefile with_llvm=no COPT=-O0 PRETEND_NEXT=1 install DESTDIR=/next && '
-	  . 'rm /build/src/base/version.o /build/src/bin/paxosctl/options.o');
+	  . 'cd /build && rm paxos_ext.so src/base/version.o src/bin/paxosctl/paxosctl src/bin/paxosctl/options.o');
 $next->copy($builder->{root}, "/next/usr/$_/postgresql", "/usr/$_/postgresql/") for qw(lib share);
 
 # ---- the nodes ----
