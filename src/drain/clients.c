@@ -28,7 +28,6 @@
 #include "base/compat.h"
 #include "base/own_objects.h"
 #include "drain/clients.h"
-#include "drain/joining.h"
 #include "drain/state.h"
 #include "guard/reserve.h"
 #include "net/connection.h"
@@ -94,7 +93,6 @@ may_watch(const char *user_name)
 void
 paxos_drain_admit(const Port *port)
 {
-	paxos_refuse_until_joined(port, STATUS_OK);
 	if (MyBackendType != B_BACKEND || paxos_cluster_find(port->database_name) < 0 ||
 		paxos_client_is_node())
 		return;

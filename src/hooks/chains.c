@@ -34,6 +34,7 @@
 #include "ddl/trial/subject.h"
 #include "deadlocks/session.h"
 #include "drain/clients.h"
+#include "drain/joining.h"
 #include "feed/owner_rows.h"
 #include "gate/index_function.h"
 #include "gate/inlining.h"
@@ -377,6 +378,7 @@ authenticated(Port *port, int status)
 	if (previous.authenticated != NULL)
 		previous.authenticated(port, status);
 	paxos_cancel_note_client();
+	paxos_refuse_until_joined(port, status);
 	if (status != STATUS_OK)
 		return;
 	paxos_reserve_admit(port);

@@ -96,8 +96,8 @@ says($n1, qr/waiting for 127.0.0.1:$n2->{port}: Connection refused/, 'a majority
 PaxosCluster::poll('the third has started', sub { probe($n3, 'startup') == 0 });
 is(join(' ', map { probe($n1, $_) } qw(startup liveness readiness)), '0 0 5', '... and is alive, but not ready');
 like(sql($n1, 'TABLE item'), qr/FATAL:  this node has not finished joining/, '... and turns clients away');
-like(finish_program(launch($n1, [ qw(psql -XAtw -c), 'SELECT 1', "host=127.0.0.1,127.0.0.1 port=$n3->{port},$n1->{port} user=shop password=password" ]))->{err},
-	qr/not finished joining.*port $n1->{port} failed/s, '... to the next host of their list');
+like(finish_program(launch($n1, [ qw(psql -XAtw -c), 'SELECT 1', "host=127.0.0.1,127.0.0.1 port=$n3->{port},$n1->{port} user=unknown password=x" ]))->{err},
+	qr/not finished joining.*port $n1->{port} failed/s, '... to the next host of their list, even if it lacks their role');
 like(finish_program(launch($n1, [ qw(psql -X -U shop -d app -h), $n1->{dir}, '-p', $n1->{port}, '-c', 'DELETE FROM item' ]))->{err},
 	qr/read-only transaction/, '... and takes no writes from local ones');
 is(probe($n2, 'liveness'), 6, 'without a server, the liveness probe fails');
