@@ -107,4 +107,11 @@ is($n3->sql(q{SELECT string_agg(tablename, ' ' ORDER BY tablename) FROM pg_publi
 	'customer event_1', 'a snapshot keeps the tables of a local publication');
 is($n1->sql(q{SELECT count(*) FROM pg_publication WHERE pubname = 'here'}), 0, '... which other nodes do not have');
 
+# Version 1.2 has left its users to make them on each node.
+$n2->sql('SET paxos.ddl = tables; CREATE PUBLICATION here FOR TABLE event, customer');
+$n3->sql('SELECT paxos_unreplicate_database(); SELECT paxos_replicate_database()');
+$n1->sql('ALTER PUBLICATION here SET TABLE customer WHERE (id > 1)');
+is($c->same_everywhere(q{SELECT rowfilter FROM pg_publication_tables WHERE pubname = 'here'}, 'a conversion replicates a local publication'),
+	'(id > 1)', '... also where a node has the same');
+
 done_testing();
