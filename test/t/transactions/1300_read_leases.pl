@@ -1,10 +1,7 @@
 # Read leases (protocol.md section 9.3): every node reads without a message, and none returns an old row, whatever
 # happens to it.
 #
-# Fails without each of these:
-#	sessions wait for the mark (paxos_wait_up_to_date) ("whose apply worker is stopped")
-#	the leader waits for holders (px_lease_lets_choose) ("cut off")
-#	the holder reads its clock (px_read_leased) ("cut off", "was stopped")
+# "cut off" and "was stopped" fail unless the leader waits for holders (px_lease_lets_choose).
 use strict;
 use warnings;
 use PaxosCluster;

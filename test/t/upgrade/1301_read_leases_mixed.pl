@@ -1,8 +1,5 @@
 # Read leases during an upgrade from 1.2, whose leader serves reads under a lease of its own.
-#
-# Fails without each of these:
-#	a readable lease outlasts its connection (px_acceptor_closed) ("outlasts")
-#	leases are granted only in version 5 (px_proposer_allow_leases) ("no read lease beside")
+# The rule that such a lease outlasts its stream is guarded by test/unit/t_acceptor.c, where time is exact.
 use strict;
 use warnings;
 use PaxosCluster;
@@ -57,9 +54,10 @@ $reader->query("SET paxos.statement_timeout = '200ms'");
 PaxosCluster::poll('the leader of 1.2 reads under its lease', sub { reads_under_lease($reader) });
 my $proposer = $old->worker_pid('proposer');
 PaxosCluster::stand_still($proposer);
-$_->sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'paxos node'") for @new;
+my $end_streams = q{SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE backend_type = 'client backend' AND application_name LIKE 'paxos %'};
+cmp_ok($_->sql($end_streams), '>', 0, "the connections of nodes to node $_->{number} end") for @new;
 $new[0]->sql("SET paxos.row_locks = local; UPDATE t SET v = 1 WHERE id = 1");
-like($reader->query($read), qr/57P03/, 'the lease of a leader of 1.2 outlasts its streams on upgraded nodes');
+like($reader->query($read), qr/57P03/, 'a leader of 1.2 returns no old row after upgraded nodes have replaced it');
 kill 'CONT', $proposer;
 
 lead($new[0]);
