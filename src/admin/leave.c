@@ -56,6 +56,8 @@
 #include "ddl/apply/temporary.h"
 #include "ddl/catalog/object.h"
 #include "ddl/deparse/query.h"
+#include "extensions/record.h"
+#include "extensions/table.h"
 #include "large_objects/apply.h"
 #include "large_objects/catalog.h"
 #include "logical/progress.h"
@@ -187,8 +189,10 @@ drop_replicated(Purpose purpose)
 	foreach (lc, lock_tables())
 		paxos_drop_temporary_users(lfirst_oid(lc));
 	paxos_subscribed_disable();
+	paxos_extensions_detach_objects();
 	paxos_matviews_to_tables();
 	paxos_objects_leave(true);
+	paxos_extensions_make_tables_local();
 	paxos_owned_by_release_all();
 	foreach (lc, lock_tables())
 	{
@@ -280,6 +284,8 @@ clear_tables(Purpose purpose)
 		paxos_large_objects_drop();
 	}
 	paxos_own_table_clear(PAXOS_LARGE_OBJECT_TABLE);
+	foreach (lc, paxos_replicated_extensions())
+		paxos_object_forget(paxos_extension_id(lfirst_oid(lc)));
 	run("UPDATE paxos.tables SET altered = 0", SPI_OK_UPDATE);
 	foreach (lc, paxos_ordered_relids())
 		paxos_ordered_end(lfirst_oid(lc));

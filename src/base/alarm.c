@@ -91,6 +91,9 @@ static const struct
 	[PAXOS_ALARM_ZONES] =
 		{"time zones changed",
 		 "Run CALL paxos_rebuild_text() on this node: it rebuilds the indexes.  Update the rows of a table whose columns, constraints or partitions are named."},
+	[PAXOS_ALARM_EXTENSION_TABLES] =
+		{"extension tables differ",
+		 "Call paxos_replicate_database() on the node whose rows all nodes are to have."},
 	[PAXOS_ALARM_DEFINITION] =
 		{"definition not portable",
 		 "Nodes may compute different values from it.  Use functions that give the same result "

@@ -38,6 +38,7 @@ static const char *const names[] = {
 	"claim_any_invitation",
 	"close_invitation",
 	"compare_digests",
+	"compare_extension_tables",
 	"configure",
 	"create_cluster",
 	"create_extension",

@@ -25,7 +25,13 @@
 /* REASSIGN OWNED of an extension: its version and schema on the origin. */
 #define PAXOS_OPTION_EXTENSION_DIGEST "extension digest"
 
-/* CREATE TRIGGER with the definition of a local function: the owner of that function's schema on the origin. */
+/* A table of an extension that becomes replicated: its columns on the origin. */
+#define PAXOS_OPTION_LAYOUT "layout"
+
+/* A sequence likewise: its last value has been used.  The value is empty. */
+#define PAXOS_OPTION_CALLED "called"
+
+/* CREATE TRIGGER with the definition of a local function, or CREATE EXTENSION: the owner of its local schema on the origin. */
 #define PAXOS_OPTION_SCHEMA_OWNER "schema owner"
 
 /* The same: a superuser has issued it.  The value is empty. */
@@ -39,6 +45,10 @@
 
 /* The same: name, version, schema and number of the schema of each that it uses, if any (ddl/bindings/needed_extension.c). */
 #define PAXOS_OPTION_NEEDED_EXTENSIONS "needed extensions"
+#define PAXOS_NEEDED_EXTENSION_FIELDS 4
+
+/* The same: extensions are replicated, so only changes of those that concern it count (ddl/bindings/resolution.c).  The value is empty. */
+#define PAXOS_OPTION_EXTENSION_NUMBERS "extension numbers"
 
 /* An object: schema, name, table and column of each column's sequence that it names, if any (ddl/bindings/named_sequences.c). */
 #define PAXOS_OPTION_SEQUENCES "named sequences"

@@ -28,6 +28,7 @@
 #include "catalog/pg_am.h"
 #include "catalog/pg_attrdef.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_extension.h"
 #include "catalog/pg_operator.h"
 #include "catalog/pg_type.h"
 #include "commands/sequence.h"
@@ -105,6 +106,9 @@ PaxosConvertedKind
 paxos_converted_kind(const ObjectAddress *object)
 {
 	char relkind;
+
+	if (object->classId == ExtensionRelationId)
+		return PAXOS_CONVERTED_EXTENSION;
 
 	/* No statement creates a shell by itself. */
 	if (object->classId == OperatorRelationId && !OidIsValid(get_opcode(object->objectId)))
@@ -316,7 +320,7 @@ adopt(const PaxosConversion *conversion, px_slot slot, bool pretend)
 			tables = lappend_oid(tables, address->objectId);
 		if (kind == PAXOS_CONVERTED_TABLE)
 			adopt_table(address->objectId, number, pretend);
-		else if (kind == PAXOS_CONVERTED_OBJECT)
+		else if (kind == PAXOS_CONVERTED_OBJECT || kind == PAXOS_CONVERTED_EXTENSION)
 			paxos_object_record(number, address, 0);
 		if (kind == PAXOS_CONVERTED_OBJECT && address->classId == TypeRelationId && !pretend)
 			paxos_ddl_give_multirange(address->objectId);

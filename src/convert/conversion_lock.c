@@ -70,6 +70,7 @@ typedef struct Locking
 	Oid wanted; /* the last one that was requested */
 	LOCKMODE wanted_mode;
 	bool has_first;
+	const List *extensions;
 	List *objects; /* the result */
 } Locking;
 
@@ -125,7 +126,7 @@ lock_all(Locking *locking)
 							 psprintf("%d", Max(DeadlockTimeout / PATIENCE_DIVISOR, 1)),
 							 PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, ERROR, false);
 	acquire(locking, SCHEMA_LOCK, ExclusiveLock);
-	objects = paxos_local_objects();
+	objects = list_concat_copy(locking->extensions, paxos_objects_to_convert());
 	foreach (lc, objects)
 	{
 		const ObjectAddress *object = &((PaxosConverted *) lfirst(lc))->address;
@@ -155,9 +156,12 @@ lock_first_and_all(void *arg)
 }
 
 List *
-paxos_conversion_lock(bool dry_run)
+paxos_conversion_lock(bool dry_run, const List *extensions)
 {
-	Locking locking = {.dry_run = dry_run, .first = SCHEMA_LOCK, .first_mode = ExclusiveLock};
+	Locking locking = {.dry_run = dry_run,
+					   .extensions = extensions,
+					   .first = SCHEMA_LOCK,
+					   .first_mode = ExclusiveLock};
 	ErrorData *error;
 
 	/* An error releases the locks again. */

@@ -10,10 +10,10 @@
 #include "nodes/pg_list.h"
 
 /*
- * Locks the local objects until the transaction ends, and returns them as paxos_local_objects() does.  A dry run only
- * keeps DDL away from the tables.  Otherwise all writes and all local DDL wait.
+ * Locks the local objects until the transaction ends, and returns them behind 'extensions' (extensions/adopt.h).
+ * A dry run only keeps DDL away from the tables.  Otherwise all writes and all local DDL wait.
  */
-extern List *paxos_conversion_lock(bool dry_run);
+extern List *paxos_conversion_lock(bool dry_run, const List *extensions);
 
 /*
  * Has the database no objects to convert?  The answer is true only after open DDL has ended, and further DDL then waits

@@ -45,6 +45,7 @@
 #include "ddl/origin/rewrite.h"
 #include "ddl/origin/transaction.h"
 #include "ddl/trial/trial.h"
+#include "extensions/adopt.h"
 #include "gate/index_code.h"
 #include "gate/index_code_check.h"
 #include "gate/overload_trust.h"
@@ -206,17 +207,45 @@ check(const PaxosConversion *conversion)
 
 /* Writes go on meanwhile, and no lock is left afterwards. */
 static List *
-dry_run(PaxosConversion *conversion)
+dry_run(PaxosConversion *conversion, const List *extensions)
 {
 	List *volatile obstacles = NIL;
 
 	PAXOS_TRIAL();
 	{
-		conversion->objects = paxos_conversion_lock(true);
+		conversion->objects = paxos_conversion_lock(true, extensions);
 		obstacles = check(conversion);
 	}
 	PAXOS_END_TRIAL();
 	return obstacles;
+}
+
+static List *
+extensions_to_convert(void)
+{
+	return paxos_database_can_replicate_all_kinds() && !paxos_database_replicates_all_kinds()
+			   ? paxos_extensions_to_convert()
+			   : NIL;
+}
+
+/* Is it replicated as far as a call can make it now? */
+static bool
+is_converted(void)
+{
+	return paxos_database_can_replicate_all_kinds() ? paxos_database_replicates_all_kinds()
+													: paxos_database_replicated();
+}
+
+/* In a database that version 1.2 has replicated, it is not obvious what these are. */
+static void
+notice_objects(const List *objects)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_database_replicated() ? objects : NIL)
+		ereport(NOTICE,
+				(errmsg("%s would be converted",
+						getObjectDescription(&((PaxosConverted *) lfirst(lc))->address, false))));
 }
 
 void
@@ -228,7 +257,7 @@ paxos_convert_dry_run(FunctionCallInfo fcinfo)
 
 	InitMaterializedSRF(fcinfo, 0);
 	conversion = begin_conversion(true);
-	foreach (lc, dry_run(&conversion))
+	foreach (lc, dry_run(&conversion, extensions_to_convert()))
 	{
 		const PaxosObstacle *obstacle = lfirst(lc);
 		const char *texts[] = {obstacle->object, obstacle->error->message, obstacle->error->detail,
@@ -243,6 +272,7 @@ paxos_convert_dry_run(FunctionCallInfo fcinfo)
 		}
 		tuplestore_putvalues(rsinfo->setResult, rsinfo->setDesc, values, nulls);
 	}
+	notice_objects(conversion.objects);
 }
 
 static void
@@ -444,18 +474,21 @@ bool
 paxos_convert_database(void)
 {
 	PaxosConversion conversion;
+	List *extensions;
 	uint64 version;
 
 	AcceptInvalidationMessages();
-	if (paxos_database_replicated())
+	if (is_converted() || (paxos_database_replicated() && !paxos_has_extensions_to_convert() &&
+						   paxos_objects_to_convert() == NIL))
 		return false;
 	conversion = begin_conversion(false);
 	version = paxos_schema_version();
-	reject_obstacles(dry_run(&conversion));
+	extensions = extensions_to_convert();
+	reject_obstacles(dry_run(&conversion, extensions));
 
 	enter_phase(PHASE_LOCKING);
-	conversion.objects = paxos_conversion_lock(false);
-	if (paxos_database_replicated()) /* by a call whose locks this one has waited for */
+	conversion.objects = paxos_conversion_lock(false, extensions);
+	if (is_converted()) /* by a call whose locks this one has waited for */
 		return false;
 
 	/* The count tells of a first large object, which is created without DDL. */

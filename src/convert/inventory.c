@@ -151,6 +151,21 @@ paxos_local_objects(void)
 	return objects;
 }
 
+/* What is local in a replicated database is meant to be, unless version 1.2 could not replicate it. */
+List *
+paxos_objects_to_convert(void)
+{
+	List *objects = paxos_local_objects();
+	ListCell *lc;
+
+	foreach (lc, paxos_database_replicated() ? objects : NIL)
+	{
+		if (!paxos_object_is_recent(&((PaxosConverted *) lfirst(lc))->address))
+			objects = foreach_delete_current (objects, lc);
+	}
+	return objects;
+}
+
 bool
 paxos_has_user_objects(const List *objects)
 {

@@ -10,6 +10,9 @@
 /* A list of PaxosConverted *, in the order of their creation.  Nothing is locked. */
 extern List *paxos_local_objects(void);
 
+/* Those of them that paxos_replicate_database() converts. */
+extern List *paxos_objects_to_convert(void);
+
 /* Is there more in that list than what an empty database has? */
 extern bool paxos_has_user_objects(const List *objects);
 

@@ -92,6 +92,7 @@ typedef struct Search
 	List *definitions; /* for the other members: the fields of one Coming after another */
 	Snapshot rows;     /* those for which users' functions are evaluated */
 	List *evaluated;   /* of Code * */
+	bool is_partial;   /* other local objects can be converted with these */
 } Search;
 
 /* An object that is about to be converted, as the other members are told of it. */
@@ -128,7 +129,7 @@ static const char *const features_query =
 	"WITH r AS (SELECT * FROM pg_class"
 	"  WHERE oid = ANY ($1::oid || ARRAY(SELECT indexrelid FROM pg_index WHERE indrelid = $1)))"
 	"SELECT 'dependency on ' || pg_describe_object(refclassid, refobjid, refobjsubid)"
-	"  FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = $1"
+	"  FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = $1 AND deptype <> 'e'"
 	" UNION ALL SELECT format('tablespace %I of %s', spcname, r.oid::regclass)"
 	"  FROM r JOIN pg_tablespace t ON t.oid = reltablespace"
 	" UNION ALL SELECT format('invalid index %s', indexrelid::regclass)"
@@ -336,8 +337,8 @@ check_objects(Search *search, const List *objects, List *tables, void (*report)(
 				(void) passes(search, check_object, &object);
 			continue;
 		}
-		if (kind != PAXOS_CONVERTED_COLUMN_SEQUENCE && search->object != NULL &&
-			passes(search, check_object, &object))
+		if (kind != PAXOS_CONVERTED_COLUMN_SEQUENCE && kind != PAXOS_CONVERTED_EXTENSION &&
+			search->object != NULL && passes(search, check_object, &object))
 		{
 			add_to_table(tables, &object);
 			add_coming(search, object.address, object.definition);
@@ -550,7 +551,8 @@ describe_table(Search *search, Table *table)
 	int n_columns;
 
 	search->object = table->description;
-	(void) passes(search, check_dependents, table);
+	if (!search->is_partial)
+		(void) passes(search, check_dependents, table);
 	(void) passes(search, check_values, table);
 	paxos_snapshot_open_tables(list_make1_oid(table->relid), false);
 	table->has_obstacle = !passes(search, describe_statements, table);
@@ -956,8 +958,8 @@ search_in_trial(Search *search, const PaxosConversion *conversion, void (*report
 	PAXOS_END_TRIAL();
 }
 
-List *
-paxos_find_obstacles(const PaxosConversion *conversion, void (*report)(void))
+static Search *
+search_this_node(const PaxosConversion *conversion, void (*report)(void), bool is_partial)
 {
 	Search *search = palloc0(sizeof(Search));
 
@@ -965,6 +967,7 @@ paxos_find_obstacles(const PaxosConversion *conversion, void (*report)(void))
 		ereport(ERROR, (errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
 						errmsg("cannot convert more than %d objects", PAXOS_MAX_CONVERTED),
 						errhint("Restore a dump into a new replicated database.")));
+	search->is_partial = is_partial;
 	search->rows = RegisterSnapshot(GetLatestSnapshot());
 	paxos_ddl_asks_members = false;
 	PG_TRY();
@@ -977,6 +980,30 @@ paxos_find_obstacles(const PaxosConversion *conversion, void (*report)(void))
 	}
 	PG_END_TRY();
 	UnregisterSnapshot(search->rows);
+	return search;
+}
+
+static void
+report_nothing(void)
+{
+}
+
+List *
+paxos_find_obstacles_here(const PaxosConversion *conversion)
+{
+	List *volatile obstacles = NIL;
+
+	/* Describing a table sets it, and the caller's transaction goes on. */
+	PAXOS_WITH_FLAG(paxos_read_as_it_is, true,
+					obstacles = search_this_node(conversion, report_nothing, true)->obstacles);
+	return obstacles;
+}
+
+List *
+paxos_find_obstacles(const PaxosConversion *conversion, void (*report)(void))
+{
+	Search *search = search_this_node(conversion, report, false);
+
 	search->object = "other members";
 	(void) passes(search, ask_about_names, search->definitions);
 	(void) passes(search, ask_about_extensions, NULL);

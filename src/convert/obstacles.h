@@ -19,6 +19,9 @@ typedef struct PaxosObstacle
  */
 extern List *paxos_find_obstacles(const PaxosConversion *conversion, void (*report)(void));
 
+/* The same for some tables by themselves: the other members are not asked, and what depends on the tables is no obstacle. */
+extern List *paxos_find_obstacles_here(const PaxosConversion *conversion);
+
 /* Raises an error if an object that stays local depends on the table.  The rule is in a higher layer, which sets this. */
 extern void (*paxos_check_local_dependents)(Oid relid);
 

@@ -13,6 +13,7 @@
 #include "postgres.h"
 
 #include "access/transam.h"
+#include "catalog/pg_type.h"
 #include "executor/spi.h"
 #include "fmgr.h"
 #include "miscadmin.h"
@@ -29,6 +30,7 @@
 #include "ddl/deparse/query.h"
 #include "ddl/origin/members.h"
 #include "ddl/origin/propagate.h"
+#include "extensions/adopt.h"
 #include "keyed/submit.h"
 #include "large_objects/capture.h"
 #include "replicated/database.h"
@@ -66,7 +68,7 @@ count_local_tables(void)
 	return count;
 }
 
-/* The privileges of information_schema are not in pg_init_privs. */
+/* The privileges of information_schema are not in pg_init_privs.  $2: other extensions stay local. */
 static const char *const changed_privileges_query =
 	"SELECT pg_describe_object(o.class, o.id, 0) FROM"
 	" (SELECT tableoid, oid, pronamespace, proacl, acldefault('f', proowner) FROM pg_proc UNION ALL"
@@ -80,8 +82,10 @@ static const char *const changed_privileges_query =
 	" WHERE NOT (o.acl @> initial AND o.acl <@ initial)"
 	" AND o.schema IS DISTINCT FROM to_regnamespace('information_schema')"
 	" AND NOT EXISTS (SELECT FROM paxos.tables t WHERE (o.class, o.id) = ('pg_class'::regclass, t.relid))"
-	" AND (o.id < $1 OR EXISTS (SELECT FROM pg_depend d"
-	"  WHERE (d.classid, d.objid, d.deptype) = (o.class, o.id, 'e')))"
+	" AND (o.id < $1 OR EXISTS (SELECT FROM pg_depend d JOIN pg_extension e ON e.oid = refobjid"
+	"  WHERE (d.classid, d.objid, d.deptype) = (o.class, o.id, 'e') AND (extname = '" PAXOS_EXTENSION
+	"' OR $2"
+	"   OR (e.tableoid, e.oid) IN (SELECT classid, objid FROM paxos.object))))"
 	" ORDER BY 1";
 
 #define OBJECTS_SHOWN 10
@@ -89,7 +93,10 @@ static const char *const changed_privileges_query =
 static void
 warn_of_local_privileges(void)
 {
-	List *objects = paxos_ddl_texts_of(changed_privileges_query, FirstNormalObjectId);
+	Oid types[] = {OIDOID, BOOLOID};
+	Datum args[] = {ObjectIdGetDatum(FirstNormalObjectId),
+					BoolGetDatum(!paxos_database_can_replicate_all_kinds())};
+	List *objects = paxos_ddl_texts(changed_privileges_query, lengthof(args), types, args, NULL);
 	int n = list_length(objects);
 	StringInfoData detail;
 
@@ -197,7 +204,8 @@ paxos_replicate_database(PG_FUNCTION_ARGS)
 	ask_for_own_tables();
 	if (!paxos_database_replicated())
 		warn_of_local_privileges();
-	if (!paxos_database_replicated() && paxos_conversion_lock_empty())
+	if (!paxos_database_replicated() && !paxos_has_extensions_to_convert() &&
+		paxos_conversion_lock_empty())
 	{
 		set_replicated(true);
 		paxos_conversion_unlock_empty(); /* open transactions may be waiting for it */

@@ -1,42 +1,60 @@
 /*
  * apply.c
- *	  ALTER EXTENSION and DROP EXTENSION at their slot.
+ *	  Commands about extensions at their slot.
  *
- * Unlike CREATE EXTENSION (extensions/create.c), these must keep their place among other DDL: a node that lags still needs
- * the old extension for the commands before them.
+ * A command's first statement says what it does:
  *
- * An extension is no replicated object, because a node can lack its files.  Such a node has nothing to do here.  One
- * that lacks only the script of an update, or has a local object that depends on a dropped extension, does not get past
- * the slot until that is repaired.  Members are asked about both beforehand (ddl/apply/object.c).
+ *	CREATE, ALTER, DROP EXTENSION	as in PostgreSQL
+ *	ALTER TABLE, ALTER SEQUENCE		a member becomes replicated (extensions/table.c)
+ *	ALTER EXTENSION ... ADD, DROP	members get a state (extensions/member.c)
+ *	REASSIGN OWNED					the extension gets an owner (extensions/owner.c)
  *
- * State: whether an update is running.
+ * A node that lacks the files of a script, or has a local object that depends on a dropped extension, does not get past the slot
+ * until that is repaired.  Members are asked about both beforehand (ddl/apply/object.c).
+ *
+ * A database that version 1.2 has replicated has local extensions, but their ALTER and DROP go through the log, too: a node that lags
+ * still needs the old extension for the commands before them.  A node that lacks such an extension has nothing to do.
+ *
+ * State: whether a script is running.
  */
 #include "postgres.h"
 
+#include "access/transam.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
+#include "catalog/pg_class.h"
 #include "catalog/pg_extension.h"
+#include "catalog/pg_namespace.h"
 #include "commands/extension.h"
 #include "miscadmin.h"
 
 #include "base/error.h"
+#include "base/flag.h"
+#include "base/settings.h"
 #include "command/ddl_option.h"
 #include "ddl/apply/object.h"
 #include "ddl/apply/statement.h"
+#include "ddl/apply/temporary.h"
 #include "ddl/bindings/binding.h"
 #include "ddl/bindings/resolution.h"
+#include "ddl/catalog/cascade.h"
+#include "ddl/catalog/object_name.h"
 #include "ddl/catalog/object_use.h"
 #include "extensions/apply.h"
 #include "extensions/catalog.h"
 #include "extensions/dependency.h"
+#include "extensions/member.h"
 #include "extensions/owner.h"
+#include "extensions/record.h"
+#include "extensions/script.h"
+#include "extensions/table.h"
 #include "gate/function_names.h"
 #include "gate/index_code.h"
 #include "gate/index_code_check.h"
 #include "session/yield.h"
 #include "tables/table.h"
 
-bool paxos_updating_extension = false;
+bool paxos_runs_script = false;
 
 List *
 paxos_extension_parts(const List *extensions)
@@ -56,6 +74,13 @@ paxos_extension_parts(const List *extensions)
 
 			if (getExtensionOfObject(user->classId, user->objectId) == lfirst_oid(le))
 				parts = list_concat(parts, paxos_object_parts(user));
+		}
+		foreach (lc, paxos_extension_members(lfirst_oid(le)))
+		{
+			const ObjectAddress *member = lfirst(lc);
+
+			if (member->classId == RelationRelationId)
+				parts = list_concat(parts, paxos_table_parts(member->objectId));
 		}
 	}
 	return parts;
@@ -111,7 +136,8 @@ paxos_extension_check_local(const List *extensions)
 {
 	ListCell *lc;
 
-	foreach (lc, paxos_extension_parts(extensions))
+	foreach (lc,
+			 paxos_extension_parts(list_difference_oid(extensions, paxos_replicated_extensions())))
 	{
 		int64 id;
 
@@ -148,7 +174,8 @@ paxos_extension_check_move(Oid extension, const char *owner)
 
 	paxos_binding_check(&(ObjectAddress){ExtensionRelationId, extension, 0}, owner);
 	paxos_extension_check_local(list_make1_oid(extension));
-	foreach (lc, paxos_extension_added_members(extension))
+	foreach (lc,
+			 paxos_extension_id(extension) == 0 ? paxos_extension_added_members(extension) : NIL)
 		paxos_binding_check(lfirst(lc), owner);
 }
 
@@ -161,7 +188,8 @@ check_added_members(const List *extensions)
 {
 	ListCell *lc;
 
-	foreach (lc, paxos_extension_uses(extensions))
+	foreach (lc,
+			 paxos_extension_uses(list_difference_oid(extensions, paxos_replicated_extensions())))
 	{
 		const PaxosUse *use = lfirst(lc);
 		int64 id;
@@ -242,7 +270,98 @@ drop(const PaxosDdlOp *op, DropStmt *stmt, bool checking)
 							errhint("Use DROP ... CASCADE to drop the dependent objects too."),
 							checking || !paxos_uses_may_be_local(uses) ? paxos_err_decided() : 0));
 	}
+
+	/* The tables are locked at the slot alone. */
+	if (checking && op->n_tables > 0)
+		return;
+	for (int i = 0; i < op->n_tables; i++)
+		paxos_drop_temporary_users(paxos_table_relid(op->table_ids[i]));
+	foreach (lc, checking ? NIL : extensions)
+	{
+		if (paxos_extension_id(lfirst_oid(lc)) != 0)
+			paxos_object_forget(paxos_extension_id(lfirst_oid(lc)));
+	}
 	paxos_ddl_run_statement((Node *) stmt, op->sql);
+	if (!checking)
+		paxos_objects_purge();
+}
+
+/* The role whose privileges PostgreSQL checks.  An ordinary one must not act as a superuser that has its name here. */
+static Oid
+issuer_of(const PaxosDdlOp *op)
+{
+	Oid role = paxos_ddl_role_here(op->owner);
+
+	if ((op->flags & PAXOS_DDL_AS_OWNER) != 0 && superuser_arg(role))
+		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+						errmsg("role \"%s\" is a superuser on this node, but not on the node "
+							   "where the statement was issued",
+							   op->owner)));
+	return role;
+}
+
+bool
+paxos_extension_can_be_replicated(Oid extension)
+{
+	return extension >= FirstNormalObjectId &&
+		   extension != get_extension_oid(PAXOS_EXTENSION, true);
+}
+
+const char *
+paxos_extension_objection_to_adoption(Oid extension, Oid owner)
+{
+	if (paxos_object_owner(&(ObjectAddress){ExtensionRelationId, extension, 0}) != owner)
+		return "It has another owner.";
+	if (paxos_extension_tables(extension) != NIL)
+		return "It has tables, whose rows would be lost.";
+	return paxos_extension_added_members(extension) != NIL ? "It has members of ordinary roles."
+														   : NULL;
+}
+
+/* A local one of the same version and schema becomes the replicated one. */
+static void
+check_existing(const CreateExtensionStmt *stmt, Oid extension, Oid owner)
+{
+	const char *objection = paxos_extension_objection_to_adoption(extension, owner);
+	char *version;
+	char *schema;
+
+	if (paxos_extension_id(extension) != 0)
+		ereport(ERROR,
+				(errcode(ERRCODE_DUPLICATE_OBJECT),
+				 errmsg("extension \"%s\" already exists", stmt->extname), paxos_err_decided()));
+	if (!paxos_extension_look_up(stmt->extname, &version, &schema) ||
+		strcmp(version, strVal(paxos_option_of(stmt->options, "new_version"))) != 0 ||
+		strcmp(schema, strVal(paxos_option_of(stmt->options, "schema"))) != 0)
+		objection = "It has another version or schema.";
+	if (objection != NULL)
+		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT),
+						errmsg("local extension \"%s\" blocks replication", stmt->extname),
+						errdetail_internal("%s", objection),
+						errhint("Drop it on this node, after SET paxos.ddl = tables.")));
+}
+
+static void
+create(const PaxosDdlOp *op, CreateExtensionStmt *stmt, int64 number, bool checking)
+{
+	Oid role = issuer_of(op);
+	Oid existing =
+		checking ? get_extension_oid(stmt->extname, true) : paxos_extension_lock(stmt->extname);
+	Oid nsp = paxos_ddl_schema_here(strVal(paxos_option_of(stmt->options, "schema")));
+
+	if (OidIsValid(existing))
+		check_existing(stmt, existing, role);
+	else
+	{
+		if (paxos_object_id(NamespaceRelationId, nsp) == 0)
+			paxos_binding_check_schema(nsp, op->owner,
+									   paxos_ddl_option(op, PAXOS_OPTION_SCHEMA_OWNER));
+		paxos_script_run((Node *) stmt, op->sql, role);
+	}
+	if (!checking)
+		paxos_object_record(
+			number,
+			&(ObjectAddress){ExtensionRelationId, get_extension_oid(stmt->extname, false), 0}, 0);
 }
 
 /*
@@ -250,44 +369,13 @@ drop(const PaxosDdlOp *op, DropStmt *stmt, bool checking)
  * schema already.  The script of an update then runs as the role that PostgreSQL would choose.
  */
 static void
-alter(const PaxosDdlOp *op, Node *stmt)
+alter(const PaxosDdlOp *op, Node *stmt, bool checking)
 {
+	Oid extension = get_extension_oid(op->schema, true);
 	Oid user;
 	int security;
+	Oid role;
 
-	GetUserIdAndSecContext(&user, &security);
-	if ((op->flags & PAXOS_DDL_AS_OWNER) != 0)
-		SetUserIdAndSecContext(paxos_ddl_role_here(op->owner),
-							   security | SECURITY_LOCAL_USERID_CHANGE);
-	paxos_updating_extension = IsA(stmt, AlterExtensionStmt);
-	PG_TRY();
-	{
-		paxos_ddl_run_statement(stmt, op->sql);
-	}
-	PG_FINALLY();
-	{
-		paxos_updating_extension = false;
-	}
-	PG_END_TRY();
-	SetUserIdAndSecContext(user, security);
-}
-
-void
-paxos_extension_apply(const PaxosDdlOp *op, Node *stmt, bool checking)
-{
-	Oid extension;
-
-	if (IsA(stmt, DropStmt))
-	{
-		drop(op, (DropStmt *) stmt, checking);
-		return;
-	}
-	if (IsA(stmt, ReassignOwnedStmt))
-	{
-		paxos_extension_reassign(op, (ReassignOwnedStmt *) stmt);
-		return;
-	}
-	extension = get_extension_oid(op->schema, true);
 	if (!OidIsValid(extension))
 		return;
 	check_issuer(op, extension);
@@ -297,18 +385,95 @@ paxos_extension_apply(const PaxosDdlOp *op, Node *stmt, bool checking)
 		paxos_extension_check_move(extension, paxos_ddl_option(op, PAXOS_OPTION_EXTENSION_OWNER));
 		paxos_extension_check_not_named(extension);
 	}
-	alter(op, stmt);
+	if (checking && op->n_tables > 0) /* they are locked at the slot alone */
+		return;
+	GetUserIdAndSecContext(&user, &security);
+	role = (op->flags & PAXOS_DDL_AS_OWNER) != 0 ? paxos_ddl_role_here(op->owner) : user;
+	if (IsA(stmt, AlterExtensionStmt) && paxos_extension_id(extension) != 0)
+	{
+		paxos_extension_release_tables(op);
+		paxos_script_run(stmt, op->sql, role);
+		paxos_objects_purge();
+		return;
+	}
+	SetUserIdAndSecContext(role, security | SECURITY_LOCAL_USERID_CHANGE);
+	PAXOS_WITH_FLAG(paxos_runs_script, IsA(stmt, AlterExtensionStmt),
+					paxos_ddl_run_statement(stmt, op->sql));
+	SetUserIdAndSecContext(user, security);
 }
 
-/* The lock lets a learner end a transaction that has changed the same row. */
-void
-paxos_extension_note_change(int64 number)
+/* An update or a move can reach those that are replicated by themselves. */
+static void
+note_members_changed(Oid extension, int64 number)
 {
+	ListCell *lc;
+
+	foreach (lc, paxos_extension_id(extension) != 0 ? paxos_extension_members(extension) : NIL)
+	{
+		const ObjectAddress *member = lfirst(lc);
+		int64 id = paxos_object_id(member->classId, member->objectId);
+
+		if (id != 0)
+			paxos_object_changed(id, number);
+	}
+}
+
+/* DDL that was tried before the command has to be tried again (ddl/bindings/resolution.c). */
+static void
+note_change(const PaxosDdlOp *op, int64 number)
+{
+	int64 id = paxos_extension_id(get_extension_oid(op->schema, true));
 	Oid relid = paxos_table_relid(PAXOS_EXTENSIONS_CHANGED_IN);
 
+	if (id != 0)
+	{
+		paxos_object_changed(id, number);
+		return;
+	}
+
+	/* The lock lets a learner end a transaction that has changed the same row. */
 	paxos_lock_object_for_apply(ExtensionRelationId, InvalidOid, AccessExclusiveLock);
 	paxos_ddl_forget_table(PAXOS_EXTENSIONS_CHANGED_IN, relid);
 	CommandCounterIncrement();
 	paxos_ddl_record_table(PAXOS_EXTENSIONS_CHANGED_IN, relid, number);
 	CommandCounterIncrement();
+}
+
+void
+paxos_extension_apply(const PaxosDdlOp *op, Node *stmt, int64 number, bool checking)
+{
+	if (!checking && !IsA(stmt, CreateExtensionStmt) &&
+		paxos_extension_id(get_extension_oid(op->schema, true)) != 0)
+		(void) paxos_extension_lock(op->schema);
+	switch (nodeTag(stmt))
+	{
+		case T_CreateExtensionStmt:
+			create(op, (CreateExtensionStmt *) stmt, number, checking);
+			break;
+		case T_DropStmt:
+			drop(op, (DropStmt *) stmt, checking);
+			break;
+		case T_AlterTableStmt:
+			paxos_extension_adopt_table(op, (AlterTableStmt *) stmt, number);
+			break;
+		case T_AlterSeqStmt:
+			paxos_extension_adopt_sequence(op, (AlterSeqStmt *) stmt, number);
+			break;
+		case T_AlterExtensionContentsStmt:
+			if (!checking || op->n_tables == 0 || (op->flags & PAXOS_DDL_REPLACE) != 0)
+				paxos_member_apply(op->sql, (op->flags & PAXOS_DDL_REPLACE) != 0);
+			break;
+		case T_CommentStmt:
+			paxos_ddl_run_statement(stmt, op->sql);
+			break;
+		case T_ReassignOwnedStmt:
+			paxos_extension_reassign(op, (ReassignOwnedStmt *) stmt);
+			break;
+		default:
+			alter(op, stmt, checking);
+			if (!checking)
+				note_members_changed(get_extension_oid(op->schema, true), number);
+	}
+	if (!checking)
+		note_change(op, number);
 }

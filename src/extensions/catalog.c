@@ -3,8 +3,8 @@
  *	  What extensions bring, in definitions of consensus tables: types of columns,
  *	  functions, operators and operator classes.
  *
- * Extensions are each server's own, as roles are: CREATE EXTENSION does not go through the
- * log.  What such an object is called and does is the same where name, version and
+ * An extension is local unless it is replicated (extensions/record.c), and its members have no numbers either way.
+ * What such an object is called and does is the same where name, version and
  * schema of its extension are; so members are asked for these three before a statement
  * that needs it is sent (ddl/origin/members.c).  A node that lacks it all the same at
  * the slot is stuck until somebody creates it there.

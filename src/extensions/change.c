@@ -1,6 +1,6 @@
 /*
  * change.c
- *	  ALTER EXTENSION and DROP EXTENSION in a replicated database, where they are issued.
+ *	  ALTER EXTENSION and DROP EXTENSION where they are issued: for a replicated extension, and for any in a replicated database.
  *
  * The statement is tried, written down with nothing left to defaults, and sent (extensions/apply.c).  ALTER is always a
  * transaction: a script that fails must do so on the origin.  So is a DROP that cascades to replicated objects or parts
@@ -26,12 +26,18 @@
 #include "ddl/catalog/cascade.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/origin/object.h"
+#include "ddl/origin/object_statement.h"
 #include "ddl/origin/retry.h"
 #include "ddl/trial/trial.h"
+#include "extensions/adopt.h"
 #include "extensions/apply.h"
 #include "extensions/catalog.h"
 #include "extensions/change.h"
+#include "extensions/create.h"
 #include "extensions/owner.h"
+#include "extensions/record.h"
+#include "extensions/script.h"
+#include "extensions/table.h"
 #include "session/wait.h"
 #include "writeset/referred.h"
 
@@ -57,38 +63,25 @@ names_in(const Node *stmt)
 }
 
 static void
-try_as_typed(PaxosUtility *u)
-{
-	PaxosUtility trial_u = *u;
-
-	(void) paxos_utility_copy(&trial_u);
-	paxos_updating_extension = true;
-	PG_TRY();
-	{
-		paxos_utility_next(&trial_u);
-	}
-	PG_FINALLY();
-	{
-		paxos_updating_extension = false;
-	}
-	PG_END_TRY();
-	CommandCounterIncrement();
-}
-
-static void
 write_alter(PaxosUtility *u, PaxosDdlOp *op)
 {
 	char *version;
 	char *schema;
 
-	try_as_typed(u);
+	if (IsA(u->pstmt->utilityStmt, AlterExtensionStmt))
+		paxos_extension_release_tables(op);
+	paxos_extension_try(u);
 	paxos_loadable_check_extensions();
 	if (!paxos_extension_look_up(op->schema, &version, &schema))
 		paxos_object_is_gone();
 	op->runs_code = true;
 	if (IsA(u->pstmt->utilityStmt, AlterExtensionStmt))
+	{
 		op->sql = psprintf("ALTER EXTENSION %s UPDATE TO %s", quote_identifier(op->schema),
 						   quote_literal_cstr(version));
+		if (op->n_tables > 0) /* members do not try the script then */
+			paxos_extension_ask_for_files(op->schema, version);
+	}
 	else
 	{
 		ObjectAddress extension = {ExtensionRelationId, get_extension_oid(op->schema, false), 0};
@@ -184,35 +177,91 @@ send_command(PaxosUtility *u, PaxosDdlOp *op, px_slot defined)
 }
 
 static bool
+has_consensus_tables(const List *extensions)
+{
+	ListCell *lc;
+
+	foreach (lc, extensions)
+	{
+		if (paxos_extension_has_consensus_tables(lfirst_oid(lc)))
+			return true;
+	}
+	return false;
+}
+
+static bool
 drop(PaxosUtility *u, PaxosDdlOp *op, Change *change)
 {
 	const DropStmt *stmt = (DropStmt *) u->pstmt->utilityStmt;
 	px_slot defined = paxos_queue_defined();
 	List *going = list_copy(change->extensions);
+	ListCell *lc;
 
 	change->is_used |= look_at_users(&going, stmt->behavior);
 	op->sql = drop_statement(going);
-	if (change->is_used)
+	foreach (lc, going)
+		paxos_extension_need(op, lfirst_oid(lc));
+	if (change->is_used || has_consensus_tables(going))
 	{
 		List *cascade = paxos_cascade_from(check_drop(stmt, change->extensions));
 
 		/* The command itself looks for users that have come while these waited for their locks. */
-		if ((stmt->behavior == DROP_CASCADE &&
-			 !paxos_object_drop_users(u, paxos_extension_parts(going))) ||
-			!send_command(u, op, paxos_queue_defined()))
+		if (stmt->behavior == DROP_CASCADE && change->is_used &&
+			!paxos_object_drop_users(u, paxos_extension_parts(going)))
+			return false;
+		foreach (lc, going)
+			paxos_extension_need_tables(op, lfirst_oid(lc));
+		if (!send_command(u, op, paxos_queue_defined()))
 			return false;
 		paxos_ddl_notice_cascade(cascade);
 		return true;
 	}
 	PAXOS_TRIAL();
 	{
-		try_as_typed(u);
+		paxos_extension_try(u);
 	}
 	PAXOS_END_TRIAL();
 
-	/* CASCADE that drops only local objects is a local statement, with a warning (hooks/unreplicated.c). */
-	change->is_local = stmt->behavior == DROP_CASCADE && paxos_object_try(op) != NULL;
+	/* CASCADE that drops only local extensions and objects is a local statement, with a warning (hooks/unreplicated.c). */
+	change->is_local =
+		stmt->behavior == DROP_CASCADE && op->n_objects == 0 && paxos_object_try(op) != NULL;
 	return change->is_local || send_command(u, op, defined);
+}
+
+/* Migration tools repeat ALTER EXTENSION ... UPDATE, which need not send the tables again. */
+static bool
+alter(PaxosUtility *u, PaxosDdlOp *op, Oid extension)
+{
+	px_slot defined = paxos_queue_defined();
+	bool updates =
+		IsA(u->pstmt->utilityStmt, AlterExtensionStmt) && paxos_extension_id(extension) != 0;
+	char *before = pstrdup(paxos_extension_digest_here(op->schema));
+	volatile bool changes = true;
+
+	paxos_extension_need_tables(op, extension);
+	op->sql = psprintf("ALTER EXTENSION %s UPDATE", quote_identifier(op->schema));
+	if (op->n_tables > 0)
+	{
+		paxos_ddl_continue_as_transaction();
+		if (!paxos_ddl_reserve(op))
+			return false;
+	}
+	PAXOS_TRIAL();
+	{
+		write_alter(u, op);
+		changes = strcmp(before, paxos_extension_digest_here(op->schema)) != 0;
+	}
+	PAXOS_END_TRIAL();
+	if (updates && !changes)
+		return true;
+	if (!send_command(u, op, defined))
+		return false;
+	if (updates)
+	{
+		paxos_script_run_skipped();
+		paxos_extension_adopt(extension, op);
+	}
+	return true;
 }
 
 static bool
@@ -221,7 +270,6 @@ attempt(PaxosUtility *u, void *arg)
 	Change *change = arg;
 	Node *stmt = u->pstmt->utilityStmt;
 	PaxosDdlOp op = {.kind = PAXOS_DDL_EXTENSION};
-	px_slot defined = paxos_queue_defined();
 	Oid first = linitial_oid(change->extensions);
 
 	paxos_ddl_begin_statement(u, IsA(stmt, DropStmt) ? "DROP EXTENSION" : "ALTER EXTENSION");
@@ -233,18 +281,14 @@ attempt(PaxosUtility *u, void *arg)
 		op.flags = PAXOS_DDL_AS_OWNER;
 	if (IsA(stmt, DropStmt))
 		return drop(u, &op, change);
-	PAXOS_TRIAL();
-	{
-		write_alter(u, &op);
-	}
-	PAXOS_END_TRIAL();
-	return send_command(u, &op, defined);
+	return alter(u, &op, first);
 }
 
 bool
 paxos_extension_statement(PaxosUtility *u)
 {
 	Change change = {NIL};
+	bool is_replicated = false;
 	ListCell *lc;
 
 	foreach (lc, names_in(u->pstmt->utilityStmt))
@@ -255,43 +299,11 @@ paxos_extension_statement(PaxosUtility *u)
 			return false;
 		if (OidIsValid(extension))
 			change.extensions = list_append_unique_oid(change.extensions, extension);
+		is_replicated |= paxos_extension_id(extension) != 0;
 	}
-	if (change.extensions == NIL)
+	if (change.extensions == NIL || creating_extension ||
+		!(is_replicated || paxos_replicates_all_ddl()))
 		return false;
 	paxos_ddl_until_done(u, attempt, &change);
 	return !change.is_local;
-}
-
-static bool
-attempt_reassign(PaxosUtility *u, void *arg)
-{
-	const ReassignOwnedStmt *stmt = castNode(ReassignOwnedStmt, u->pstmt->utilityStmt);
-	Oid extension = *(Oid *) arg;
-	PaxosDdlOp op = {.kind = PAXOS_DDL_EXTENSION, .schema = get_extension_name(extension)};
-	px_slot defined = paxos_queue_defined();
-	Oid former;
-
-	paxos_ddl_begin_statement(u, "REASSIGN OWNED");
-	if (op.schema == NULL)
-		paxos_object_is_gone();
-	former = check_owner(extension);
-	op.owner = get_rolespec_name(stmt->newrole);
-	op.sql =
-		psprintf("REASSIGN OWNED BY %s TO %s", quote_identifier(GetUserNameFromId(former, false)),
-				 quote_identifier(op.owner));
-	if (!superuser())
-		op.flags = PAXOS_DDL_AS_OWNER;
-	paxos_ddl_add_option(&op, PAXOS_OPTION_EXTENSION_DIGEST,
-						 paxos_extension_digest_here(op.schema));
-	return send_command(u, &op, defined);
-}
-
-void
-paxos_extension_send_owner(const PaxosUtility *u, Oid extension)
-{
-	PaxosUtility step = *u;
-
-	step.context = PROCESS_UTILITY_QUERY;
-	step.qc = NULL;
-	paxos_ddl_until_done(&step, attempt_reassign, &extension);
 }

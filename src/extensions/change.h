@@ -10,7 +10,4 @@
 /* True: the statement has been replicated.  False: it is another one, or PostgreSQL is to execute it on this node. */
 extern bool paxos_extension_statement(PaxosUtility *u);
 
-/* A step of the REASSIGN OWNED in 'u', which has passed its trial. */
-extern void paxos_extension_send_owner(const PaxosUtility *u, Oid extension);
-
 #endif /* PAXOS_EXTENSIONS_CHANGE_H */

@@ -1,20 +1,12 @@
 /*
  * create.c
- *	  CREATE EXTENSION on all nodes, from sessions that send schemas, types and functions to all
- *	  nodes as well (paxos.ddl).
+ *	  CREATE EXTENSION in a replicated database, where it is issued.
  *
- * Programs create what they need at their first start, or in a migration beside their tables.  An extension
- * is files of a server, which another one may lack.  So it is no part of the log, whose
- * slots every node must be able to carry out: each member that can be reached is asked to create it by
- * itself, as the same role.  This one, too, over a connection like the others: the user's transaction has
- * no part in it, and may change consensus tables.  ROLLBACK does not undo it.
+ * The statement is tried as it was typed, which checks the privileges and shows what it makes: the extensions, with CASCADE several,
+ * their versions, and a schema that a control file names.  Each then becomes a step of the transaction (extensions/apply.c), which
+ * those of its tables follow (extensions/adopt.c).  So a script that fails does so on the origin, and ROLLBACK undoes all of it.
  *
- * A member that is away, or has no such files, lacks the extension until somebody creates it there, which a
- * WARNING says.  Who has it already does nothing, so the statement can be given again, with IF NOT EXISTS.
- *
- * Not its business: ALTER and DROP EXTENSION (extensions/change.c); whether members have what a definition needs (ddl/origin/members.c asks them).
- *
- * State: none.
+ * No state.
  */
 #include "postgres.h"
 
@@ -22,340 +14,200 @@
 #include "catalog/namespace.h"
 #include "catalog/pg_depend.h"
 #include "catalog/pg_extension.h"
-#include "commands/defrem.h"
+#include "catalog/pg_namespace.h"
 #include "commands/extension.h"
-#include "executor/spi.h"
-#include "fmgr.h"
 #include "miscadmin.h"
-#include "utils/acl.h"
+#include "tcop/utility.h"
 #include "utils/builtins.h"
-#include "utils/guc.h"
-#include "utils/inval.h"
-#include "utils/lsyscache.h"
 
-#include "acceptor/caller.h"
-#include "acceptor/configuration.h"
-#include "base/require.h"
+#include "base/flag.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
-#include "base/subtransaction.h"
+#include "command/ddl_option.h"
+#include "ddl/bindings/loadable.h"
 #include "ddl/catalog/cascade.h"
+#include "ddl/catalog/object.h"
+#include "ddl/catalog/object_use.h"
+#include "ddl/deparse/query.h"
 #include "ddl/origin/members.h"
+#include "ddl/origin/object_statement.h"
+#include "ddl/origin/retry.h"
+#include "ddl/trial/trial.h"
+#include "extensions/adopt.h"
+#include "extensions/apply.h"
 #include "extensions/catalog.h"
 #include "extensions/create.h"
-#include "net/connection.h"
+#include "extensions/record.h"
+#include "extensions/script.h"
 #include "replicated/database.h"
 #include "session/wait.h"
+#include "table_locks/object_lock.h"
 
-/* The scripts of some take long. */
-#define PATIENCE_MS (60 * 1000)
-
-/*
- * Roles are each server's own.  An ordinary role must not gain the privileges of a superuser who has
- * its name there; $10 says whether it is one here.  The test is part of the query, so that members
- * with an older library or script make it, too.
- */
-#define REQUEST                                                                              \
-	"SELECT CASE WHEN $10::boolean OR NOT EXISTS"                                            \
-	"  (SELECT FROM pg_catalog.pg_roles WHERE rolname = $8::text AND rolsuper)"              \
-	" THEN paxos.create_extension($1::uuid, $2::int, $3::int, $4::text, $5::text, $6::text," \
-	"  $7::text, $8::text, $9::boolean)"                                                     \
-	" WHEN NOT EXISTS (SELECT FROM pg_catalog.pg_extension WHERE extname = $4::text)"        \
-	" THEN format('role \"%s\" is a superuser there, and not here', $8::text) END"
-
-#define CATCH_UP_US UINT64CONST(5000000)
-
-#define ARGUMENTS 10
-
-PG_FUNCTION_INFO_V1(paxos_sql_create_extension);
-
-static bool for_peer = false; /* this session creates one because it was asked */
-
-/* ------------------------------------------------------------------
- * The member that is asked
- * ------------------------------------------------------------------
- */
-
-/*
- * An event trigger can reach tables of that role.  It must leave nothing behind, such as a deferred trigger, that would
- * later run as the user of this session.
- */
-static void
-create_as(Oid role, const char *sql, const char *path)
-{
-	Oid save_user;
-	int save_context;
-	int restricted = superuser_arg(role) ? 0 : SECURITY_RESTRICTED_OPERATION;
-	int nest_level = NewGUCNestLevel();
-
-	(void) set_config_option("search_path", path, PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true,
-							 ERROR, false);
-	/* the transaction that waits for us may have the lock */
-	(void) set_config_option("lock_timeout", "2s", PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE,
-							 true, ERROR, false);
-	GetUserIdAndSecContext(&save_user, &save_context);
-	SetUserIdAndSecContext(role, save_context | SECURITY_LOCAL_USERID_CHANGE | restricted);
-	SPI_connect();
-	(void) SPI_execute(sql, false, 0);
-	SPI_finish();
-	SetUserIdAndSecContext(save_user, save_context);
-	AtEOXact_GUC(false, nest_level);
-}
+/* Members would not have tried a longer one in time, and their trial would then be in the way of the step. */
+#define LONG_SCRIPT_US (500 * 1000)
 
 typedef struct Creation
 {
-	Oid role;
-	const char *sql;
-	const char *path;
-} Creation;
-
-static void
-run_creation(void *arg)
-{
-	const Creation *creation = arg;
-
-	for_peer = true;
-	paxos_installing_for = superuser_arg(creation->role) ? InvalidOid : creation->role;
-	create_as(creation->role, creation->sql, creation->path);
-}
-
-/* What is wrong with it; NULL: it has been created. */
-static char *
-try_to_create(Oid role, const char *sql, const char *path)
-{
-	ErrorData *error = paxos_catch_error(run_creation, &(Creation){role, sql, path});
-
-	for_peer = false;
-	paxos_installing_for = InvalidOid;
-	return error != NULL ? error->message : NULL;
-}
-
-/* A DROP EXTENSION can still be on its way through the log. */
-static bool
-has_extension(const char *name)
-{
-	if (OidIsValid(get_extension_oid(name, true)) && paxos_database_replicated())
-	{
-		(void) paxos_caught_up_in_time(paxos_now_us() + CATCH_UP_US);
-		AcceptInvalidationMessages();
-	}
-	return OidIsValid(get_extension_oid(name, true));
-}
-
-/*
- * paxos.create_extension(cluster, version, sender, name, of_version, schema, path, owner, cascade): what keeps this node
- * from having the extension; null: nothing, it is there.  of_version and schema may be null, as in
- * CREATE EXTENSION; then it belongs into the first schema of the path, or where its files say.
- */
-Datum
-paxos_sql_create_extension(PG_FUNCTION_ARGS)
-{
 	char *name;
-	char *owner;
-	char *lack;
-	Oid role;
-	StringInfoData sql;
-
-	(void) paxos_peer_check(fcinfo, NULL);
-	if (PG_ARGISNULL(3) || PG_ARGISNULL(6) || PG_ARGISNULL(7))
-		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
-						errmsg("name, path and owner must not be null")));
-	name = text_to_cstring(PG_GETARG_TEXT_PP(3));
-	owner = text_to_cstring(PG_GETARG_TEXT_PP(7));
-	if (paxos_witness || has_extension(name)) /* a witness needs none */
-		PG_RETURN_NULL();
-	role = get_role_oid(owner, true);
-	if (!OidIsValid(role))
-		PG_RETURN_TEXT_P(cstring_to_text(psprintf("role \"%s\" does not exist", owner)));
-
-	initStringInfo(&sql);
-	appendStringInfo(&sql, "CREATE EXTENSION %s", quote_identifier(name));
-	if (!PG_ARGISNULL(5))
-		appendStringInfo(&sql, " SCHEMA %s",
-						 quote_identifier(text_to_cstring(PG_GETARG_TEXT_PP(5))));
-	if (!PG_ARGISNULL(4))
-		appendStringInfo(&sql, " VERSION %s",
-						 quote_literal_cstr(text_to_cstring(PG_GETARG_TEXT_PP(4))));
-	if (!PG_ARGISNULL(8) && PG_GETARG_BOOL(8))
-		appendStringInfoString(&sql, " CASCADE");
-	lack = try_to_create(role, sql.data, text_to_cstring(PG_GETARG_TEXT_PP(6)));
-	if (lack == NULL)
-		PG_RETURN_NULL();
-	PG_RETURN_TEXT_P(cstring_to_text(lack));
-}
-
-/* ------------------------------------------------------------------
- * Where the statement is issued
- * ------------------------------------------------------------------
- */
-
-/* False: there was no answer; '*lack' is NULL if the member has the extension. */
-static bool
-ask(const PaxosMember *m, const char *request, const char *const *params, char **lack)
-{
-	char *error = NULL;
-	PaxosConn *conn = paxos_conn_open_as(m->conninfo, PAXOS_STATEMENT_APPLICATION "extension",
-										 paxos_connect_timeout_ms, false, &error);
-	PGresult *result;
-	bool answered;
-
-	*lack = NULL;
-	if (conn == NULL)
-		return false;
-	result = paxos_conn_exec(conn, request, ARGUMENTS, params, 0, PATIENCE_MS, &error);
-	answered = result != NULL && PQresultStatus(result) == PGRES_TUPLES_OK;
-	if (answered && !PQgetisnull(result, 0, 0))
-		*lack = pstrdup(PQgetvalue(result, 0, 0));
-	PQclear(result);
-	paxos_conn_close(conn);
-	return answered;
-}
-
-/*
- * As any new object, it is not put into a schema that a third role owns there.  That is the 'target' of the statement,
- * unless the extension's files prescribe the 'schema' that it has here.
- */
-static void
-ask_others(px_node self, const char *name, const char *schema, const char *target,
-		   const char *const *params)
-{
-	const char *owner = GetUserNameFromId(GetUserId(), false);
-	char *request =
-		psprintf("SELECT coalesce((SELECT coalesce(%s::text, %s::text) WHERE NOT EXISTS"
-				 " (SELECT FROM pg_catalog.pg_extension WHERE extname = $4::text)), (%s))",
-				 paxos_ddl_schema_objection(schema, owner),
-				 paxos_ddl_schema_objection(target, owner), REQUEST);
-	ListCell *lc;
-
-	foreach (lc, paxos_node_members())
-	{
-		const PaxosMember *m = lfirst(lc);
-		char *lack;
-
-		if (m->node == self)
-			continue;
-		if (!ask(m, request, params, &lack))
-			lack = "it cannot be reached, or runs an older version";
-		if (lack != NULL)
-			ereport(WARNING, (errmsg("extension \"%s\" was not created on node \"%s\": %s", name,
-									 m->name, lack),
-							  errhint("Create it there before a consensus table uses it.")));
-	}
-}
-
-/* An extension goes where it is here.  Unlike a SCHEMA clause, the path lets its files create their schema. */
-static void
-copy_to_others(px_node self, const char *name, const char *const *of_statement)
-{
-	const char *params[ARGUMENTS];
 	char *version;
 	char *schema;
+	List *required; /* names */
+} Creation;
 
-	if (!paxos_extension_look_up(name, &version, &schema))
-		return;
-	memcpy(params, of_statement, sizeof(params));
-	params[3] = name;
-	params[4] = version;
-	params[5] = NULL;
-	params[6] = quote_identifier(schema);
-	params[8] = "f";
-	ask_others(self, name, schema, schema, params);
+void
+paxos_extension_ask_for_files(const char *name, const char *version)
+{
+	paxos_ddl_ask(
+		psprintf(
+			"SELECT format('version %%s of extension \"%%s\" is not installed', %s::text, $4::text)"
+			" WHERE NOT EXISTS (SELECT FROM pg_catalog.pg_available_extensions"
+			"  WHERE name = $4::text AND default_version = %s)"
+			" AND NOT EXISTS (SELECT FROM pg_catalog.pg_available_extension_versions"
+			"  WHERE name = $4::text AND version = %s)",
+			quote_literal_cstr(version), quote_literal_cstr(version), quote_literal_cstr(version)),
+		name, "Install the extension's files on that node.");
 }
 
-/* CASCADE would put those that a member lacks into the schema of the extension that needs them. */
-static void
-copy_prerequisites(px_node self, Oid extension, const char *const *params)
+void
+paxos_extension_try(const PaxosUtility *u)
 {
+	PaxosUtility trial_u = *u;
+
+	(void) paxos_utility_copy(&trial_u);
+	PAXOS_WITH_FLAG(paxos_runs_script, true, paxos_utility_next(&trial_u));
+	CommandCounterIncrement();
+}
+
+/* Appends the extension, behind the local ones that it requires.  Those of a new database are everywhere. */
+static List *
+add_creations(List *creations, Oid extension)
+{
+	Creation *creation = palloc0(sizeof(Creation));
 	ListCell *lc;
 
 	check_stack_depth();
+	creation->name = get_extension_name(extension);
+	foreach (lc, creations)
+	{
+		if (strcmp(((Creation *) lfirst(lc))->name, creation->name) == 0)
+			return creations;
+	}
+	if (!paxos_extension_can_be_replicated(extension) || paxos_extension_id(extension) != 0)
+		return creations;
+	(void) paxos_extension_look_up(creation->name, &creation->version, &creation->schema);
 	foreach (lc, paxos_dependencies_of(&(ObjectAddress){ExtensionRelationId, extension, 0}))
 	{
 		const FormData_pg_depend *d = lfirst(lc);
-		char *name = d->refclassid == ExtensionRelationId ? get_extension_name(d->refobjid) : NULL;
 
-		if (name == NULL)
+		if (d->refclassid != ExtensionRelationId)
 			continue;
-		copy_prerequisites(self, d->refobjid, params);
-		copy_to_others(self, name, params);
+		creations = add_creations(creations, d->refobjid);
+		creation->required = lappend(creation->required, get_extension_name(d->refobjid));
 	}
+	return lappend(creations, creation);
 }
 
-static const PaxosMember *
-member_of(px_node node)
+static PaxosDdlOp
+command_for(const Creation *creation)
 {
+	PaxosDdlOp op = {.kind = PAXOS_DDL_EXTENSION,
+					 .flags = superuser() ? 0 : PAXOS_DDL_AS_OWNER,
+					 .schema = creation->name,
+					 .owner = GetUserNameFromId(GetUserId(), false)};
+	ObjectAddress nsp = {NamespaceRelationId, get_namespace_oid(creation->schema, false), 0};
+	int64 schema = paxos_object_id(nsp.classId, nsp.objectId);
 	ListCell *lc;
 
-	foreach (lc, paxos_node_members())
-	{
-		if (((const PaxosMember *) lfirst(lc))->node == node)
-			return lfirst(lc);
-	}
-	return NULL;
+	op.sql = psprintf("CREATE EXTENSION %s SCHEMA %s VERSION %s", quote_identifier(creation->name),
+					  quote_identifier(creation->schema), quote_literal_cstr(creation->version));
+	if (schema != 0)
+		paxos_object_need(&op, schema);
+	else
+		paxos_ddl_add_option(&op, PAXOS_OPTION_SCHEMA_OWNER,
+							 GetUserNameFromId(paxos_object_owner(&nsp), false));
+	foreach (lc, creation->required)
+		paxos_extension_need(&op, get_extension_oid(lfirst(lc), false));
+	return op;
 }
 
-static char *
-option(const CreateExtensionStmt *stmt, const char *name)
+static void
+create(const Creation *creation, bool members_try)
 {
+	bool is_new = !OidIsValid(get_extension_oid(creation->name, true));
+	PaxosDdlOp op;
+
+	if (!OidIsValid(get_namespace_oid(creation->schema, true)))
+		paxos_ddl_run_text(psprintf("CREATE SCHEMA %s", quote_identifier(creation->schema)));
+	op = command_for(creation);
+	if (members_try)
+		paxos_ddl_ask_to_try(&op);
+	paxos_extension_add_step(&op);
+	if (!is_new)
+		return;
+	paxos_script_run_skipped();
+	paxos_extension_adopt(get_extension_oid(creation->name, false), &op);
+}
+
+/* With IF NOT EXISTS, a local extension becomes replicated, provided that nothing but its script is needed to make it. */
+static bool
+only_gives_notice(const CreateExtensionStmt *stmt)
+{
+	Oid extension = get_extension_oid(stmt->extname, true);
+
+	return OidIsValid(extension) &&
+		   (paxos_extension_id(extension) != 0 || !paxos_extension_can_be_replicated(extension) ||
+			paxos_extension_objection_to_adoption(extension, GetUserId()) != NULL);
+}
+
+static bool
+attempt(PaxosUtility *u, void *arg)
+{
+	const CreateExtensionStmt *stmt = castNode(CreateExtensionStmt, u->pstmt->utilityStmt);
+	List *volatile creations = NIL;
+	volatile px_usec took_us;
 	ListCell *lc;
 
-	foreach (lc, stmt->options)
+	paxos_ddl_begin_statement(u, "CREATE EXTENSION");
+	if (!only_gives_notice(stmt))
+		paxos_lock_extension_name(stmt->extname);
+	if (only_gives_notice(stmt))
 	{
-		DefElem *o = lfirst_node(DefElem, lc);
-
-		if (strcmp(o->defname, name) == 0)
-			return defGetString(o);
+		paxos_utility_try(u);
+		return true;
 	}
-	return NULL;
+	took_us = paxos_now_us();
+	PAXOS_TRIAL();
+	{
+		paxos_extension_try(u);
+		paxos_loadable_check_extensions();
+		creations = add_creations(NIL, get_extension_oid(stmt->extname, false));
+	}
+	PAXOS_END_TRIAL();
+	took_us = paxos_now_us() - took_us;
+	paxos_ddl_continue_as_transaction();
+	foreach (lc, creations)
+		paxos_extension_ask_for_files(((Creation *) lfirst(lc))->name,
+									  ((Creation *) lfirst(lc))->version);
+	foreach (lc, creations)
+		create(lfirst(lc), took_us < LONG_SCRIPT_US);
+	return true;
 }
 
 bool
-paxos_extension_create(const CreateExtensionStmt *stmt, char **failure)
+paxos_extension_creation_is_replicated(const Node *stmt)
 {
-	const char *params[ARGUMENTS];
-	bool exists = OidIsValid(get_extension_oid(stmt->extname, true));
-	List *path = fetch_search_path(false);
-	const char *first = path != NIL ? get_namespace_name(linitial_oid(path)) : NULL;
-	const PaxosMember *here;
-	char *arguments[3];
-	char *version;
-	char *schema;
-	px_node self;
+	return IsA(stmt, CreateExtensionStmt) &&
+		   strcmp(((const CreateExtensionStmt *) stmt)->extname, PAXOS_EXTENSION) != 0 &&
+		   paxos_extension_here() && paxos_replicates_all_ddl() &&
+		   paxos_database_replicates_all_kinds();
+}
 
-	if (paxos_ddl_scope == PAXOS_DDL_TABLES || creating_extension || for_peer ||
-		(exists && !stmt->if_not_exists) || !paxos_member_here())
+bool
+paxos_extension_create(PaxosUtility *u)
+{
+	if (!paxos_extension_creation_is_replicated(u->pstmt->utilityStmt))
 		return false;
-	PreventCommandIfReadOnly("CREATE EXTENSION");
-	self = paxos_caller_arguments(&arguments[0], &arguments[1], &arguments[2]);
-	for (int i = 0; i < 3; i++)
-		params[i] = arguments[i];
-	params[3] = stmt->extname;
-	params[4] = option(stmt, "new_version");
-	params[5] = option(stmt, "schema");
-	params[6] = first != NULL ? quote_identifier(first) : "";
-	params[7] = GetUserNameFromId(GetUserId(), false);
-	params[8] = option(stmt, "cascade") != NULL ? "t" : "f";
-	params[9] = superuser() ? "t" : "f";
-	if (!exists)
-	{
-		here = member_of(self);
-		if (here == NULL || !ask(here, REQUEST, params, failure))
-			*failure = pstrdup("the connection of this node to itself has failed");
-		if (*failure != NULL)
-			return false;
-		AcceptInvalidationMessages();
-	}
-	if (exists)
-	{
-		copy_prerequisites(self, get_extension_oid(stmt->extname, true), params);
-		copy_to_others(self, stmt->extname, params);
-		return false;
-	}
-	if (!paxos_extension_look_up(stmt->extname, &version, &schema))
-		return false;
-	params[4] = version;
-	params[8] = "t"; /* what it needs is here, and so belongs there */
-	ask_others(self, stmt->extname, schema, params[5] != NULL ? params[5] : first, params);
+	paxos_ddl_until_done(u, attempt, NULL);
 	return true;
 }

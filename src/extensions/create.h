@@ -1,17 +1,22 @@
 /*
  * create.h
- *	  CREATE EXTENSION on all nodes (extensions/create.c).
+ *	  CREATE EXTENSION in a replicated database (extensions/create.c).
  */
 #ifndef PAXOS_EXTENSIONS_CREATE_H
 #define PAXOS_EXTENSIONS_CREATE_H
 
-#include "nodes/parsenodes.h"
+#include "base/utility.h"
 
-/*
- * True: every member that can be reached has the extension now, and there is nothing left to do.  False:
- * it is for this server alone, or PostgreSQL is to say what is wrong with it, or that it was there.
- * '*failure' is set to the error of this node's own connection, if that has had one.
- */
-extern bool paxos_extension_create(const CreateExtensionStmt *stmt, char **failure);
+/* Is it a CREATE EXTENSION that goes through the log, in this database and session? */
+extern bool paxos_extension_creation_is_replicated(const Node *stmt);
+
+/* Executes such a statement.  False for any other. */
+extern bool paxos_extension_create(PaxosUtility *u);
+
+/* 55000 unless every member that responds has the files of this version. */
+extern void paxos_extension_ask_for_files(const char *name, const char *version);
+
+/* In a trial: executes the statement as it was typed, with its script. */
+extern void paxos_extension_try(const PaxosUtility *u);
 
 #endif /* PAXOS_EXTENSIONS_CREATE_H */

@@ -2,11 +2,11 @@
  * dependency.c
  *	  Local dependencies on extensions, of objects that have become replicated.
  *
- * ALTER EXTENSION ... ADD and DEPENDS ON EXTENSION are local, and are rejected for replicated objects.  But a local object,
+ * DEPENDS ON EXTENSION, and ALTER EXTENSION ... ADD for a local extension, are local, and are rejected for replicated objects.  But a local object,
  * or any part of one, can become replicated later.  Dropping the object or the extension would then have another result
  * on that node.  There are many ways to become replicated, so the dependencies are looked for from the side of the extension.
  *
- * Members that belong to a superuser stay, because the extension's script may have created them (extensions/apply.c).
+ * The members of a replicated extension stay.  So do those that belong to a superuser, because the extension's script may have created them (extensions/apply.c).
  *
  * No state.
  */
@@ -25,6 +25,7 @@
 #include "ddl/catalog/object_use.h"
 #include "extensions/catalog.h"
 #include "extensions/dependency.h"
+#include "extensions/record.h"
 #include "session/yield.h"
 
 static bool
@@ -41,7 +42,7 @@ stale_dependencies(void)
 {
 	Relation catalog = table_open(DependRelationId, AccessShareLock);
 	Oid extension = InvalidOid;
-	bool of_superuser = false;
+	bool keeps_members = false;
 	List *stale = NIL;
 	ScanKeyData key;
 	SysScanDesc scan;
@@ -58,9 +59,10 @@ stale_dependencies(void)
 		if (d->refobjid != extension)
 		{
 			extension = d->refobjid;
-			of_superuser = paxos_belongs_to_superuser(ExtensionRelationId, d->refobjid);
+			keeps_members = paxos_extension_id(extension) != 0 ||
+							paxos_belongs_to_superuser(ExtensionRelationId, extension);
 		}
-		was_added = d->deptype == DEPENDENCY_EXTENSION && !of_superuser &&
+		was_added = d->deptype == DEPENDENCY_EXTENSION && !keeps_members &&
 					!paxos_belongs_to_superuser(d->classid, d->objid);
 		if ((was_added || d->deptype == DEPENDENCY_AUTO_EXTENSION) && is_replicated(d))
 			stale = lappend(stale, GETSTRUCT(heap_copytuple(tuple)));

@@ -3,7 +3,7 @@
  *	  The owner of an extension in a replicated database.
  *
  * The owner can drop the extension on all nodes, with the columns that use it.  So a role that has lost it on one node must not
- * keep it on another.  The members keep their owners.
+ * keep it on another.  The members are reassigned one by one if it is replicated, and else keep their owners.
  *
  * An extension that differs from the origin's is left alone: the checks of local objects trust that of a superuser
  * (ddl/bindings/needed_extension.c, ddl/bindings/local_extension.c).
@@ -31,6 +31,7 @@
 #include "extensions/apply.h"
 #include "extensions/catalog.h"
 #include "extensions/owner.h"
+#include "extensions/record.h"
 
 static Oid
 owner_of(Oid extension)
@@ -106,9 +107,13 @@ paxos_extension_load_owner(const char *name, const char *owner)
 	Oid extension = get_extension_oid(name, true);
 
 	if (!OidIsValid(extension) || owner_of(extension) == role ||
-		superuser_arg(owner_of(extension)) || paxos_extension_lock(name) != extension)
+		(superuser_arg(owner_of(extension)) && paxos_extension_id(extension) == 0) ||
+		paxos_extension_lock(name) != extension)
 		return;
-	if (!OidIsValid(role) || (!superuser_arg(role) && has_local_objects(extension)))
+
+	/* A replicated one needs the same owner everywhere, and is not dropped while local objects use it. */
+	if (!OidIsValid(role) || (!superuser_arg(role) && paxos_extension_id(extension) == 0 &&
+							  has_local_objects(extension)))
 		role = BOOTSTRAP_SUPERUSERID;
 	ereport(LOG, (errmsg("paxos learner: extension \"%s\" passes from role \"%s\" to role \"%s\"",
 						 name, GetUserNameFromId(owner_of(extension), false),

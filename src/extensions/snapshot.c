@@ -2,10 +2,13 @@
  * snapshot.c
  *	  The extensions of the source, in a snapshot.
  *
- * CREATE EXTENSION reaches the members of the moment, and is not in the log (extensions/create.c).  A node that loads a
- * snapshot therefore creates the extensions that its source has.  It may lack their files.  That does not keep it
- * from loading the snapshot, unless something in there needs the extension.  Those that it has are
- * updated and moved likewise.  None is dropped, because it may be a local one, except with its schema.
+ * A node that loads a snapshot creates the extensions that its source has, or updates and moves them.
+ *
+ * It cannot do without a replicated one, and drops a replicated one that the source no longer has.  The members then get the states that
+ * they have on the source (extensions/restore.c), and the tables are replaced (extensions/replace.c).
+ *
+ * It may lack the files of a local one.  That does not keep it from loading the snapshot, unless something in there needs the
+ * extension.  A local one is never dropped, except with its schema.
  *
  * Any other database only lists its extensions, and marks them as late.  In both kinds, 'altered' says whether the
  * extension is needed (ddl/bindings/needed_extension.c).
@@ -16,20 +19,18 @@
 
 #include "access/htup_details.h"
 #include "access/table.h"
-#include "access/tableam.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/namespace.h"
-#include "catalog/pg_database.h"
+#include "catalog/pg_authid.h"
 #include "catalog/pg_extension.h"
 #include "catalog/pg_namespace.h"
-#include "commands/dbcommands.h"
 #include "commands/extension.h"
+#include "extensions/restore.h"
 #include "miscadmin.h"
 #include "parser/parser.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
-#include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/resowner.h"
 
@@ -47,6 +48,8 @@
 #include "extensions/apply.h"
 #include "extensions/catalog.h"
 #include "extensions/owner.h"
+#include "extensions/record.h"
+#include "extensions/script.h"
 #include "extensions/snapshot.h"
 #include "replicated/database.h"
 #include "snapshot/schemas.h"
@@ -81,13 +84,14 @@ paxos_deparse_extensions(void)
 	for (int i = 0; i < list_length(texts); i += 3)
 	{
 		PaxosObjectPart *part = palloc0(sizeof(PaxosObjectPart));
+		Oid extension;
 
-		part->late = !is_replicated;
 		part->owner = list_nth(texts, i);
 		part->definition = list_nth(texts, i + 1);
-		part->rest = list_make1(list_nth(texts, i + 2));
-		part->altered =
-			paxos_extension_is_needed(get_extension_oid(statement_of(part)->extname, true));
+		extension = get_extension_oid(statement_of(part)->extname, true);
+		part->late = !is_replicated && paxos_extension_id(extension) == 0;
+		part->rest = lcons(list_nth(texts, i + 2), paxos_extension_describe_state(extension));
+		part->altered = paxos_extension_is_needed(extension);
 		parts = lappend(parts, part);
 	}
 	return parts;
@@ -157,16 +161,6 @@ paxos_extension_changes(const PaxosObjectPart *part)
 	return !part->late && missing_statements(part, statement_of(part)) != NIL;
 }
 
-static void
-allow_creation(Oid role, bool allow)
-{
-	char *sql = psprintf("%s CREATE ON DATABASE %s %s %s", allow ? "GRANT" : "REVOKE",
-						 quote_identifier(get_database_name(MyDatabaseId)), allow ? "TO" : "FROM",
-						 quote_identifier(GetUserNameFromId(role, false)));
-
-	paxos_ddl_run_statement(paxos_ddl_parse_one(sql, T_GrantStmt), sql);
-}
-
 /*
  * The members of a trusted extension belong to a superuser, so its owner cannot move them.  But it could create them again
  * in any schema, unlike the objects that it has added.
@@ -188,19 +182,18 @@ updating_role(Oid extension, Oid owner)
 	return superuser_arg(here) || superuser_arg(owner) ? owner : here;
 }
 
-/* As its owner, so that no role gets an extension that is not trusted here.  It can have lost CREATE on the database since. */
+/* As its owner, so that no role gets an extension that is not trusted here. */
 static void
 create(const PaxosObjectPart *part, const CreateExtensionStmt *stmt, List *statements)
 {
 	const char *create_schema = linitial(part->rest);
 	const CreateSchemaStmt *schema =
 		(CreateSchemaStmt *) paxos_ddl_parse_one(create_schema, T_CreateSchemaStmt);
-	int nest_level = NewGUCNestLevel();
 	Oid owner = paxos_ddl_role_here(part->owner);
 	Oid extension = paxos_extension_lock(stmt->extname);
-	Oid installer = OidIsValid(extension) ? updating_role(extension, owner) : owner;
-	bool lacks_privilege =
-		PaxosDatabaseAclCheck(MyDatabaseId, installer, ACL_CREATE) != ACLCHECK_OK;
+	Oid installer = paxos_extension_source(part).needs_superuser ? BOOTSTRAP_SUPERUSERID
+					: OidIsValid(extension)                      ? updating_role(extension, owner)
+																 : owner;
 	Oid user;
 	int security;
 	ListCell *lc;
@@ -210,29 +203,24 @@ create(const PaxosObjectPart *part, const CreateExtensionStmt *stmt, List *state
 	paxos_schema_hold(schema->schemaname);
 	paxos_binding_check_schema(get_namespace_oid(schema->schemaname, false), part->owner,
 							   schema->authrole->rolename);
-	(void) set_config_option("default_table_access_method", DEFAULT_TABLE_ACCESS_METHOD,
-							 PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, ERROR, false);
-	if (lacks_privilege)
-		allow_creation(installer, true);
 	GetUserIdAndSecContext(&user, &security);
 	foreach (lc, statements)
 	{
 		Node *parse = linitial_node(RawStmt, raw_parser(lfirst(lc), RAW_PARSE_DEFAULT))->stmt;
-		bool moves = IsA(parse, AlterObjectSchemaStmt);
 
-		if (moves && paxos_extension_added_members(extension) == NIL)
+		if (!IsA(parse, AlterObjectSchemaStmt))
+		{
+			paxos_script_run(parse, lfirst(lc), installer);
+			continue;
+		}
+		if (paxos_extension_added_members(extension) == NIL)
 			paxos_extension_load_owner(stmt->extname, part->owner);
-		if (moves)
-			paxos_extension_check_move(extension, part->owner);
-		if (!moves || !may_move_for_owner(extension, part->owner))
-			SetUserIdAndSecContext(moves ? owner : installer,
-								   security | SECURITY_LOCAL_USERID_CHANGE);
+		paxos_extension_check_move(extension, part->owner);
+		if (paxos_extension_id(extension) == 0 && !may_move_for_owner(extension, part->owner))
+			SetUserIdAndSecContext(owner, security | SECURITY_LOCAL_USERID_CHANGE);
 		paxos_ddl_run_statement(parse, lfirst(lc));
 		SetUserIdAndSecContext(user, security);
 	}
-	if (lacks_privilege)
-		allow_creation(installer, false);
-	AtEOXact_GUC(true, nest_level);
 }
 
 static void
@@ -261,7 +249,7 @@ try_to_create(const PaxosObjectPart *part)
 		RollbackAndReleaseCurrentSubTransaction();
 		MemoryContextSwitchTo(context);
 		CurrentResourceOwner = owner;
-		if (paxos_error_is_transient(error))
+		if (paxos_error_is_transient(error) || paxos_extension_source(part).id != 0)
 			ReThrowError(error);
 		ereport(WARNING, (errmsg("paxos learner: could not %s extension \"%s\": %s",
 								 linitial(statements) == part->definition ? "create" : "alter",
@@ -276,9 +264,13 @@ try_to_create(const PaxosObjectPart *part)
 void
 paxos_extension_load(const PaxosObjectPart *part)
 {
+	Oid existing = get_extension_oid(statement_of(part)->extname, true);
+	bool was_local = OidIsValid(existing) && paxos_extension_id(existing) == 0;
+
 	if (part->late)
 		return;
 	try_to_create(part);
+	paxos_extension_restore(part, was_local);
 	if (!paxos_extension_changes(part))
 		paxos_extension_load_owner(statement_of(part)->extname, part->owner);
 }

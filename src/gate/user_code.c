@@ -185,12 +185,12 @@ is_issuers(Oid function)
 		   is_issuers_role(definition_of(function).proowner);
 }
 
-/* The script of an extension that a snapshot brings, or that a command updates, is the server's own code. */
+/* The script of an extension that a snapshot brings, or that a command creates or updates, is the server's own code. */
 static bool
 runs_script(void)
 {
 	return creating_extension &&
-		   (paxos_applying || (paxos_updating_extension && paxos_event_trigger() == NULL));
+		   (paxos_applying || (paxos_runs_script && paxos_event_trigger() == NULL));
 }
 
 static bool

@@ -48,6 +48,8 @@
 #include "ddl/apply/definition.h"
 #include "extensions/apply.h"
 #include "ddl/apply/names.h"
+#include "extensions/catalog.h"
+#include "extensions/record.h"
 #include "roles/catalog_write.h"
 #include "ddl/apply/temporary.h"
 #include "base/own_objects.h"
@@ -430,6 +432,10 @@ check_table(Oid relid)
 		ObjectAddress user = ((PaxosUse *) lfirst(lc))->user;
 		int64 id;
 
+		/* A node that joins binds the members of extensions to their tables again (extensions/replace.c). */
+		if (OidIsValid(paxos_extension_of(RelationRelationId, relid)) &&
+			OidIsValid(paxos_extension_of(user.classId, user.objectId)))
+			continue;
 		if (user.classId != PublicationRelRelationId &&
 			paxos_object_place(&user, &id) == PAXOS_PLACE_LOCAL)
 			check_dependencies(user);
@@ -572,6 +578,11 @@ paxos_dependents_access(ObjectAccessType access, Oid class_id, Oid object_id, in
 		/* Internal: the old copy after a rewrite (VACUUM FULL), a temporary table. */
 		if (paxos_dropping_extension || is_internal)
 			return;
+		if (class_id == ExtensionRelationId && paxos_extension_id(object_id) != 0)
+			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+							errmsg("cannot drop extension \"%s\" this way: it exists on every node",
+								   get_extension_name(object_id)),
+							errhint("Use DROP EXTENSION.")));
 		paxos_object_guard(class_id, object_id, true);
 		check_extension_member(class_id, object_id);
 		table = table_of_part(class_id, object_id);

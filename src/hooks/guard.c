@@ -75,7 +75,12 @@
 #include "ddl/trial/copy.h"
 #include "ddl/trial/scratch_name.h"
 #include "ddl/trial/trial.h"
+#include "extensions/apply.h"
+#include "extensions/change.h"
+#include "extensions/change_member.h"
 #include "extensions/create.h"
+#include "extensions/on_members.h"
+#include "extensions/script.h"
 #include "gate/user_code.h"
 #include "guard/install.h"
 #include "guard/overloads.h"
@@ -470,7 +475,8 @@ route_statement(PaxosUtility *u)
 	if (paxos_role_statement(u))
 		return;
 	paxos_serial_prepare(u);
-	if (paxos_object_statement(u) || paxos_policy_statement(u) || paxos_alter_statement(u))
+	if (paxos_extension_create(u) || paxos_extension_statement(u) || paxos_member_change(u) ||
+		paxos_object_statement(u) || paxos_policy_statement(u) || paxos_alter_statement(u))
 	{
 		show_to_others(u);
 		return;
@@ -516,6 +522,9 @@ paxos_guard_utility(PaxosUtility *u)
 	u->follows_writes = TransactionIdIsValid(GetTopTransactionIdIfAny());
 	if (paxos_trying)
 		paxos_user_code_check_statement(u->pstmt, u->query_string);
+
+	if (paxos_script_skips(u))
+		return;
 
 	/* pg_upgrade puts the catalogs back as they were, word by word. */
 	if (paxos_applying || paxos_trying || IsBinaryUpgrade)
@@ -571,7 +580,7 @@ paxos_guard_utility(PaxosUtility *u)
 		return;
 	}
 
-	if (IsA(parse, CreateExtensionStmt))
+	if (IsA(parse, CreateExtensionStmt) && !paxos_extension_creation_is_replicated(parse))
 	{
 		char *failure = NULL;
 
@@ -581,7 +590,7 @@ paxos_guard_utility(PaxosUtility *u)
 			wake_at_commit = true;
 		}
 		else if (paxos_extension_here() &&
-				 paxos_extension_create((CreateExtensionStmt *) parse, &failure))
+				 paxos_extension_create_on_members((CreateExtensionStmt *) parse, &failure))
 			return;
 		paxos_utility_next(u);
 		check_extensions(parse);
@@ -660,6 +669,9 @@ paxos_backstop(PG_FUNCTION_ARGS)
 		ereport(ERROR, (errcode(ERRCODE_E_R_I_E_TRIGGER_PROTOCOL_VIOLATED),
 						errmsg("paxos.backstop() must be called as a trigger")));
 	paxos_require_preload();
+	if (paxos_runs_script && creating_extension)
+		paxos_refuse(RelationGetRelid(data->tg_relation), "a change by the script of an extension",
+					 NULL);
 	if (paxos_subscriber_announce(data) && TRIGGER_FIRED_BY_TRUNCATE(data->tg_event))
 		return PointerGetDatum(NULL);
 	if (TRIGGER_FIRED_FOR_ROW(data->tg_event) &&

@@ -54,6 +54,7 @@
 #include "base/worker.h"
 #include "convert/access_method.h"
 #include "ddl/deparse/suspect.h"
+#include "extensions/compare.h"
 #include "indexes/library.h"
 #include "indexes/pending_apply.h"
 #include "indexes/time_zones.h"
@@ -659,6 +660,7 @@ look_at_definitions(void)
 			GetTransactionSnapshot()); /* a domain's condition may call functions in SQL */
 		any = paxos_portable_alarm();
 		any |= paxos_zones_look();
+		any |= paxos_extensions_look();
 		again = any;
 		PopActiveSnapshot();
 		CommitTransactionCommand();

@@ -24,6 +24,7 @@
 #include "catalog/pg_extension.h"
 #include "catalog/pg_foreign_data_wrapper.h"
 #include "catalog/pg_foreign_server.h"
+#include "catalog/pg_language.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_operator.h"
 #include "catalog/pg_policy.h"
@@ -54,13 +55,28 @@
 #include "ddl/origin/local_alter.h"
 #include "ddl/trial/trial.h"
 #include "extensions/apply.h"
-#include "extensions/change.h"
+#include "extensions/reassign.h"
+#include "extensions/record.h"
 #include "privileges/grant.h"
 #include "roles/owned.h"
 #include "sequences/owned_catalog.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
 #include "ddl/origin/events.h"
+
+/* Of a replicated extension.  The sequence of a column has the owner of its table. */
+static bool
+is_local_member(const FormData_pg_shdepend *d)
+{
+	Oid table;
+	int32 column;
+
+	return OidIsValid(paxos_replicated_extension_of(&(ObjectAddress){d->classid, d->objid, 0})) &&
+		   !(d->deptype == SHARED_DEPENDENCY_OWNER && d->classid == RelationRelationId &&
+			 get_rel_relkind(d->objid) == RELKIND_SEQUENCE &&
+			 (sequenceIsOwned(d->objid, DEPENDENCY_AUTO, &table, &column) ||
+			  sequenceIsOwned(d->objid, DEPENDENCY_INTERNAL, &table, &column)));
+}
 
 static bool
 is_replicated(const FormData_pg_shdepend *d)
@@ -75,7 +91,7 @@ is_replicated(const FormData_pg_shdepend *d)
 		return d->deptype != SHARED_DEPENDENCY_OWNER || paxos_consensus_owner(d->objid) == d->objid;
 	if (d->classid == RelationRelationId && OidIsValid(paxos_sequence_object_table(d->objid)))
 		return d->deptype != SHARED_DEPENDENCY_OWNER;
-	return paxos_object_id(d->classid, d->objid) != 0;
+	return paxos_object_id(d->classid, d->objid) != 0 || is_local_member(d);
 }
 
 static bool
@@ -275,6 +291,7 @@ revoke_privileges(const FormData_pg_shdepend *d)
 					   : d->classid == TypeRelationId               ? "TYPE"
 					   : d->classid == ForeignDataWrapperRelationId ? "FOREIGN DATA WRAPPER"
 					   : d->classid == ForeignServerRelationId      ? "FOREIGN SERVER"
+					   : d->classid == LanguageRelationId           ? "LANGUAGE"
 																	: NULL;
 	ObjectAddress object = {d->classid, d->objid, 0};
 	char *name = kind != NULL ? kept_identity(&object) : NULL;
@@ -350,7 +367,7 @@ compare_drop_rank(const ListCell *a, const ListCell *b)
 	return drop_rank(a) - drop_rank(b);
 }
 
-/* They go with the local objects.  On another node, an extension of that name can have another owner, or other users. */
+/* Local ones go with the local objects.  On another node, an extension of that name can have another owner, or other users. */
 static List *
 extensions_to_drop(Oid role)
 {
@@ -385,8 +402,15 @@ drop_owned(Oid role)
 			reset_default_privileges(d);
 		else if (object != NULL && d->classid == UserMappingRelationId)
 			drop_mapping(d, object);
-		else if (object != NULL && d->classid != ExtensionRelationId)
+		else if (object != NULL && d->classid != ExtensionRelationId && !is_local_member(d))
 			run_on(d, psprintf("DROP %s CASCADE", object));
+	}
+	foreach (lc, owned)
+	{
+		const FormData_pg_shdepend *d = lfirst(lc);
+
+		if (d->classid == ExtensionRelationId && paxos_extension_id(d->objid) != 0)
+			paxos_ddl_run_text(psprintf("DROP %s CASCADE", kind_and_name(d)));
 	}
 	foreach (lc, dependents_of(role, SHARED_DEPENDENCY_POLICY))
 		leave_policy(lfirst(lc));

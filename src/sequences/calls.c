@@ -24,6 +24,7 @@
 #include "catalog/pg_class.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
+#include "commands/extension.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
@@ -39,6 +40,7 @@
 #include "base/compat.h"
 #include "base/stand_aside.h"
 #include "ddl/trial/trial.h"
+#include "extensions/record.h"
 #include "hooks/call_rewrite.h"
 #include "row_locks/lock_key.h"
 #include "sequences/alter.h"
@@ -193,6 +195,9 @@ has_partition_bound(const Node *stmt)
 static void
 note_function(Oid function)
 {
+	/* The sequences of a new extension become ordered only after its script (extensions/adopt.c). */
+	if (paxos_trying && creating_extension && paxos_extension_id(CurrentExtensionObject) == 0)
+		return;
 	if (function == F_NEXTVAL && !paxos_builtin_is_replaced() &&
 		(paxos_trying ? paxos_trial_is_evaluating() : paxos_calls_are_replaced()))
 		unreplaced_in = PaxosMyTransaction();

@@ -84,6 +84,9 @@
 #include "ddl/catalog/object.h"
 #include "ddl/trial/scratch_name.h"
 #include "extensions/dependency.h"
+#include "extensions/replace.h"
+#include "extensions/restore.h"
+#include "extensions/table.h"
 #include "large_objects/apply.h"
 #include "large_objects/catalog.h"
 #include "large_objects/snapshot.h"
@@ -233,6 +236,8 @@ load_table(PaxosSourcePart *part, PaxosSnapshotSequences *sequences)
 	MemoryContext old;
 	ListCell *lc;
 
+	if (OidIsValid(part->relid)) /* with those of extensions */
+		return;
 	part->relid = paxos_ddl_create_in(schema, part->definition);
 	old = MemoryContextSwitchTo(sequences->cxt);
 	part->suspended = paxos_origin_only_suspend(part->relid);
@@ -550,6 +555,8 @@ take_place(PaxosSourcePart *part)
 	Oid nsp = get_namespace_oid(part->schema, false);
 	Oid array = get_array_type(get_rel_type_id(part->relid));
 
+	if (paxos_table_id(part->relid) != 0) /* with those of extensions */
+		return;
 	paxos_becoming_clear_names(part->relid, nsp, part->owner);
 	paxos_array_type_give_way(part->name, nsp);
 	rename_type(array, paxos_scratch_name(psprintf("%u", array)), get_rel_namespace(part->relid));
@@ -558,6 +565,49 @@ take_place(PaxosSourcePart *part)
 	paxos_array_type_rename(array, part->name, nsp);
 	paxos_array_types_leave_functions();
 	paxos_ddl_adopt_table(part->table_id, part->relid, part->altered);
+}
+
+/*
+ * The tables of extensions take their places before the others are loaded, because the function of an index can read them, as
+ * ST_Transform() does.  The parts of a conversion can only be read in their order.
+ */
+static void
+load_tables_of_extensions(List *parts, PaxosSnapshotSequences *sequences)
+{
+	List *replacing = NIL;
+	List *old = NIL;
+	List *loaded = NIL;
+	List *statements;
+	ListCell *lc;
+
+	foreach (lc, parts)
+	{
+		PaxosSourcePart *part = lfirst(lc);
+		Oid relid = part->definition != NULL ? paxos_extension_table_named(part->schema, part->name)
+											 : InvalidOid;
+
+		if (!OidIsValid(relid))
+			continue;
+		replacing = lappend(replacing, part);
+		old = lappend_oid(old, relid);
+	}
+	foreach (lc, parts)
+	{
+		PaxosSourcePart *part = lfirst(lc);
+
+		if (list_length(loaded) == list_length(old))
+			break;
+		if (list_member_ptr(replacing, part) ||
+			(paxos_snapshot_log_is_read() && part->definition != NULL))
+			IN_OWN_CONTEXT(load_table(part, sequences));
+		if (list_member_ptr(replacing, part))
+			loaded = lappend_oid(loaded, part->relid);
+	}
+	statements = paxos_extension_replace_tables(old, loaded);
+	foreach (lc, replacing)
+		IN_OWN_CONTEXT(take_place(lfirst(lc)));
+	foreach (lc, statements)
+		run(lfirst(lc));
 }
 
 static int
@@ -665,6 +715,7 @@ finish_loading(List *parts, List *objects, List *suspended, PaxosSnapshotSequenc
 	for (int i = 0; i < schemas; i++)
 		run(psprintf("DROP SCHEMA %s", loading_schema(i)));
 	paxos_objects_end_load(objects);
+	paxos_extensions_end_load(objects);
 	paxos_extension_dependencies_remove();
 }
 
@@ -688,15 +739,19 @@ paxos_snapshot_add(px_slot slot)
 
 		object->id = px_number_at(object->id, slot);
 	}
+	foreach (lc, parts)
+		((PaxosSourcePart *) lfirst(lc))->table_id =
+			px_number_at(((PaxosSourcePart *) lfirst(lc))->table_id, slot);
+	paxos_extensions_number(objects, slot);
 	paxos_objects_load_schemas(objects, NIL);
 	make_loading_schemas(parts);
 	paxos_objects_load(objects, false);
 	paxos_objects_suspend_checks(all_objects);
+	load_tables_of_extensions(parts, &sequences);
 	foreach (lc, parts)
 	{
 		PaxosSourcePart *part = lfirst(lc);
 
-		part->table_id = px_number_at(part->table_id, slot);
 		schemas = Max(schemas, part->loading + 1);
 		IN_OWN_CONTEXT(load_table(part, &sequences));
 	}
@@ -757,23 +812,27 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	published = paxos_publications_remember();
 	paxos_compare_names(objects);
 	paxos_extension_dependencies_remove();
+	paxos_extensions_detach_objects();
 	paxos_objects_begin_load();
 	dropped_roles = paxos_roles_restore(roles_of(parts), paxos_node_applied() == 0);
 	paxos_objects_check_schemas(objects);
 
 	/* A type is another there, or needs the name of a table: the tables go first, and cannot be read meanwhile. */
-	early = paxos_objects_differ(objects);
+	early = paxos_objects_differ(objects) || paxos_extensions_need_room(objects);
 	if (early)
 	{
 		paxos_matviews_to_tables();
 		(void) paxos_objects_drop(objects, true);
+		paxos_extensions_make_tables_local();
 		subscribed = drop_old_tables(&sequences);
+		paxos_extensions_drop_gone(objects);
 		schemas_aside = paxos_objects_drop(objects, false);
 	}
 	paxos_objects_load_schemas(objects, schemas_aside);
 	make_loading_schemas(parts);
 	paxos_objects_load(objects, false);
 	paxos_objects_suspend_checks(objects);
+	load_tables_of_extensions(parts, &sequences);
 
 	/* they come with the others if there is anything in them */
 	if (OidIsValid(paxos_internal_relid("recorded")))

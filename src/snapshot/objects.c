@@ -73,6 +73,7 @@
 #include "ddl/catalog/stored_tree.h"
 #include "ddl/deparse/object.h"
 #include "ddl/trial/scratch_name.h"
+#include "extensions/record.h"
 #include "extensions/snapshot.h"
 #include "privileges/acl.h"
 #include "privileges/snapshot.h"
@@ -739,6 +740,15 @@ load(const PaxosObjectPart *part)
 		if (type == OBJECT_SEQUENCE)
 			paxos_sequence_created(object.objectId);
 	}
+	else if (type == OBJECT_SEQUENCE && OidIsValid(paxos_replicated_extension_of(&object)))
+	{
+		/* The script has made it. */
+		paxos_sequence_alter_in_place(
+			object.objectId,
+			castNode(CreateSeqStmt, linitial_node(RawStmt, statements)->stmt)->options);
+		paxos_sequence_created(object.objectId);
+		forget_rest(&object);
+	}
 	else if (is_initial_public(&object))
 	{
 		check_transfer_of_public(&object, part->owner);
@@ -856,6 +866,7 @@ paxos_objects_load_schemas(List *coming, const List *aside)
 	if (aside != NIL)
 		paxos_extensions_drop_from(aside, extensions);
 	load_stages(coming, STAGE_SCHEMAS, STAGE_EXTENSIONS);
+	load_stages(coming, STAGE_SCHEMAS, STAGE_SCHEMAS); /* a script can have granted on them */
 	foreach (lc, aside)
 	{
 		ObjectAddress schema = {NamespaceRelationId, lfirst_oid(lc), 0};

@@ -782,7 +782,8 @@ check_objects(List *objects)
 	ListCell *lc;
 
 	PushActiveSnapshot(kept);
-	query_now("SELECT object_id, altered FROM paxos.object");
+	query_now(
+		"SELECT object_id, altered FROM paxos.object WHERE classid <> 'pg_extension'::regclass");
 	PopActiveSnapshot();
 	same = list_length(objects) == (int) SPI_processed;
 	foreach (lc, objects)
@@ -801,6 +802,26 @@ check_objects(List *objects)
 	}
 	if (!same)
 		raise_concurrent_ddl();
+}
+
+/* After they have been described. */
+static void
+check_extensions(void)
+{
+	char *numbers[2];
+
+	SPI_connect();
+	for (int i = 0; i < lengthof(numbers); i++)
+	{
+		PushActiveSnapshot(i == 0 ? kept : GetLatestSnapshot());
+		query_now("SELECT ARRAY(SELECT (object_id, altered) FROM paxos.object"
+				  " WHERE classid = 'pg_extension'::regclass ORDER BY object_id)");
+		PopActiveSnapshot();
+		numbers[i] = SPI_getvalue(SPI_tuptable->vals[0], SPI_tuptable->tupdesc, 1);
+	}
+	if (strcmp(numbers[0], numbers[1]) != 0)
+		raise_concurrent_ddl();
+	SPI_finish();
 }
 
 Datum
@@ -832,6 +853,7 @@ paxos_sql_snapshot_objects(PG_FUNCTION_ARGS)
 	SPI_finish();
 	objects = list_concat(objects, paxos_deparse_local_schemas(again));
 	objects = list_concat(objects, paxos_deparse_extensions());
+	check_extensions();
 	paxos_schemas_require_unchanged(kept);
 	foreach (lc, objects)
 	{

@@ -204,6 +204,7 @@ mode_of_table(const PaxosDdlOp *op, List *statements, int position)
 		case PAXOS_DDL_DROP_INDEX:
 		case PAXOS_DDL_DROP_TRIGGER:
 		case PAXOS_DDL_DROP_OBJECT:
+		case PAXOS_DDL_EXTENSION:
 		case PAXOS_DDL_LEAVE:
 			return AccessExclusiveLock;
 		case PAXOS_DDL_CREATE_INDEX:
@@ -250,7 +251,8 @@ needs_partners(const PaxosDdlOp *op, List *statements)
 {
 	ListCell *lc;
 
-	if (op->kind == PAXOS_DDL_DROP_TABLE || op->kind == PAXOS_DDL_DROP_OBJECT)
+	if (op->kind == PAXOS_DDL_DROP_TABLE || op->kind == PAXOS_DDL_DROP_OBJECT ||
+		op->kind == PAXOS_DDL_EXTENSION)
 		return true;
 	foreach (lc, statements)
 	{
@@ -422,6 +424,7 @@ mode_of_sequences(const PaxosDdlOp *op, List *statements, int position)
 			return drops_table(op, paxos_table_relid(op->table_ids[position])) ? AccessExclusiveLock
 																			   : NoLock;
 		case PAXOS_DDL_DROP_OBJECT:
+		case PAXOS_DDL_EXTENSION:
 		case PAXOS_DDL_LEAVE:
 			return AccessExclusiveLock;
 		case PAXOS_DDL_DROP_INDEX:

@@ -20,6 +20,7 @@
 #include "postgres.h"
 
 #include "catalog/pg_class.h"
+#include "commands/extension.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
@@ -30,6 +31,7 @@
 #include "ddl/catalog/name_parts.h"
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/object_name.h"
+#include "extensions/record.h"
 #include "roles/replicated.h"
 #include "session/wait.h"
 #include "table_locks/object_lock.h"
@@ -194,6 +196,8 @@ lock_role(const char *name, PaxosRolePart part, LOCKMODE mode)
 static bool
 changes_object(const PaxosDdlOp *op, int position)
 {
+	if (op->kind == PAXOS_DDL_EXTENSION)
+		return op->object_ids[position] == paxos_extension_id(get_extension_oid(op->schema, true));
 	if (op->kind == PAXOS_DDL_ALTER_OBJECT)
 		return position == 0;
 	return op->kind == PAXOS_DDL_NOTE_OBJECT || op->kind == PAXOS_DDL_DROP_OBJECT;
@@ -250,6 +254,14 @@ paxos_lock_own_object(const ObjectAddress *object, bool in_transaction)
 		return false;
 	return finish(lock_object(paxos_object_id(object->classId, object->objectId), ExclusiveLock),
 				  in_transaction);
+}
+
+void
+paxos_lock_extension_name(const char *name)
+{
+	if (paxos_locks_tables_everywhere())
+		(void) finish(lock_qualified_name(psprintf("of extension %s", quote_identifier(name))),
+					  true);
 }
 
 void

@@ -23,6 +23,9 @@ extern bool paxos_lock_objects_of_ddl(const PaxosDdlOp *op, bool in_transaction)
 /* The exclusive lock on an object, if the current user has the privileges of its owner. */
 extern bool paxos_lock_own_object(const ObjectAddress *object, bool in_transaction);
 
+/* Locks the name of a new extension, and waits for what former holders have committed. */
+extern void paxos_lock_extension_name(const char *name);
+
 /* Locks a role, or with NULL the database's settings and privileges, and waits for what former holders have committed. */
 extern void paxos_lock_role_name(const char *name, PaxosRolePart part, LOCKMODE mode);
 

@@ -775,12 +775,18 @@ apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxo
 		case PAXOS_DDL_CREATE_OBJECT:
 		case PAXOS_DDL_ALTER_OBJECT:
 		case PAXOS_DDL_NOTE_OBJECT:
-		case PAXOS_DDL_EXTENSION:
 			check_altered(op, (op->flags & PAXOS_DDL_VALUES) != 0 ? AccessExclusiveLock
 																  : AccessShareLock);
 			if (paxos_applying)
 				paxos_ddl_check_schema_names(op);
 			paxos_object_apply(op, PaxosTableId(at_slot, index), false);
+			break;
+		case PAXOS_DDL_EXTENSION:
+			check_altered(op, AccessExclusiveLock);
+			partners = lock_for_drop(op);
+			paxos_object_apply(op, PaxosTableId(at_slot, index), false);
+			note_all_altered(op, PaxosTableId(at_slot, index));
+			note_partners_altered(partners, PaxosTableId(at_slot, index));
 			break;
 		case PAXOS_DDL_DROP_OBJECT:
 			check_altered(op, AccessExclusiveLock);

@@ -1180,9 +1180,7 @@ paxos_object_apply(const PaxosDdlOp *op, int64 number, bool checking)
 			drop(op, checking);
 			break;
 		case PAXOS_DDL_EXTENSION:
-			paxos_extension_apply(op, linitial_node(RawStmt, statements)->stmt, checking);
-			if (!checking)
-				paxos_extension_note_change(number);
+			paxos_extension_apply(op, linitial_node(RawStmt, statements)->stmt, number, checking);
 			break;
 		default:
 			elog(ERROR, "statement of an unknown kind %d", (int) op->kind);

@@ -80,7 +80,9 @@
 #include "ddl/catalog/stored_tree.h"
 #include "ddl/deparse/query.h"
 #include "extensions/catalog.h"
+#include "extensions/record.h"
 #include "gate/function_objects.h"
+#include "replicated/database.h"
 #include "tables/restriction.h"
 
 bool paxos_binding_in_step = false;
@@ -342,6 +344,8 @@ paxos_binding_send(PaxosDdlOp *op)
 	if (!can_have_expressions(op) || paxos_ddl_option(op, PAXOS_OPTION_EXTENSIONS) != NULL)
 		return;
 	paxos_ddl_add_option(op, PAXOS_OPTION_EXTENSIONS, paxos_extension_digests());
+	if (paxos_database_replicates_all_kinds())
+		paxos_ddl_add_option(op, PAXOS_OPTION_EXTENSION_NUMBERS, "");
 	paxos_needed_extensions_send(op);
 	casts = paxos_users_local_casts();
 	if (casts == NIL)
@@ -564,8 +568,13 @@ check_member(const FormData_pg_depend *d, bool is_recorded_now)
 {
 	ObjectAddress member = {d->refclassid, d->refobjid, 0};
 	char *objection = paxos_binding_objection(&member, NULL);
+	Oid extension = paxos_replicated_extension_of(&member);
 	int64 id;
 
+	/* One member can use another, whoever owns them. */
+	if (OidIsValid(extension) && paxos_extension_of(d->classid, d->objid) == extension &&
+		paxos_object_place(&(ObjectAddress){d->classid, d->objid, 0}, &id) == PAXOS_PLACE_LOCAL)
+		return;
 	if (objection == NULL && paxos_binding_in_step)
 		note_member_owner(&member);
 	if (objection == NULL ||

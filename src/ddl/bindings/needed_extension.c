@@ -2,7 +2,7 @@
  * needed_extension.c
  *	  Extensions that a definition uses on the origin, and that this node lacks.
  *
- * CREATE EXTENSION is not in the log, so a node that was down has missed it.  A call of the extension's function would then
+ * A local extension is not in the log, so a node that was down has missed it.  A call of the extension's function would then
  * mean any overload that the node has, and that can be another role's replicated function.  So commands and snapshots say
  * which extensions they need, and the node waits for them.
  *
@@ -124,10 +124,10 @@ paxos_needed_extensions_check(const PaxosDdlOp *op, bool in_advance)
 	const char *option = paxos_ddl_option(op, PAXOS_OPTION_NEEDED_EXTENSIONS);
 	List *list = NIL;
 
-	if (option != NULL &&
-		(!SplitGUCList(pstrdup(option), ',', &list) || list_length(list) % 4 != 0))
+	if (option != NULL && (!SplitGUCList(pstrdup(option), ',', &list) ||
+						   list_length(list) % PAXOS_NEEDED_EXTENSION_FIELDS != 0))
 		elog(ERROR, "invalid list of extensions: %s", option);
-	for (int i = 0; i < list_length(list); i += 4)
+	for (int i = 0; i < list_length(list); i += PAXOS_NEEDED_EXTENSION_FIELDS)
 	{
 		if (in_advance)
 			(void) require_existence(list_nth(list, i));

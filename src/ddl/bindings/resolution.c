@@ -8,7 +8,7 @@
  *
  * So a command needs the casts between the types that it can reach, like the objects that it refers to.  For those
  * that do not exist yet, it carries the lowest number that its origin has not seen.  It is retried if a cast or
- * overload that concerns it has such a number, or the last change of an extension does (ddl/apply/object.c,
+ * overload that concerns it has such a number, or the last change of such an extension does (ddl/apply/object.c,
  * writeset/referred.c).
  *
  * The same goes for the row types that it can reach, whose attributes decide whether their values can be compared.
@@ -30,12 +30,15 @@
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_depend.h"
+#include "catalog/pg_extension.h"
+#include "catalog/pg_namespace.h"
 #include "catalog/pg_operator.h"
 #include "catalog/pg_policy.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_ts_dict.h"
 #include "catalog/pg_type.h"
 #include "commands/defrem.h"
+#include "commands/extension.h"
 #include "parser/scanner.h"
 #include "utils/catcache.h"
 #include "utils/fmgroids.h"
@@ -46,10 +49,12 @@
 
 #include "base/address_list.h"
 #include "base/compat.h"
+#include "command/ddl_option.h"
 #include "ddl/bindings/resolution.h"
 #include "ddl/catalog/cascade.h"
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
+#include "extensions/record.h"
 #include "gate/function_objects.h"
 #include "gate/mention.h"
 #include "tables/number.h"
@@ -481,6 +486,39 @@ paxos_overloads_last_change(const char *sql)
 		list_concat(overloads, replicated.n_objects > 0 ? casts_of(&replicated) : NIL));
 }
 
+/* A local extension, and one that has been dropped, have no numbers of their own. */
+static int64
+last_change_of_extension(Oid extension)
+{
+	return paxos_extension_id(extension) != 0 ? paxos_extension_last_change(extension)
+											  : paxos_table_altered(PAXOS_EXTENSIONS_CHANGED_IN);
+}
+
+/* Those that it uses, those with an overload of a name in it, and those whose names it would not have to qualify. */
+static int64
+last_change_of_extensions(const PaxosDdlOp *op)
+{
+	const char *option = paxos_ddl_option(op, PAXOS_OPTION_NEEDED_EXTENSIONS);
+	List *needed = NIL;
+	int64 last = 0;
+	ListCell *lc;
+
+	if (paxos_ddl_option(op, PAXOS_OPTION_EXTENSION_NUMBERS) == NULL ||
+		(option != NULL && !SplitGUCList(pstrdup(option), ',', &needed)))
+		last = later(last, paxos_table_altered(PAXOS_EXTENSIONS_CHANGED_IN));
+	for (int i = 0; i < list_length(needed); i += PAXOS_NEEDED_EXTENSION_FIELDS)
+		last = later(last, last_change_of_extension(get_extension_oid(list_nth(needed, i), true)));
+	foreach (lc, paxos_replicated_extensions())
+	{
+		if (paxos_object_schema(&(ObjectAddress){ExtensionRelationId, lfirst_oid(lc), 0}) ==
+			PG_CATALOG_NAMESPACE)
+			last = later(last, paxos_extension_last_change(lfirst_oid(lc)));
+	}
+	foreach (lc, paxos_replicated_extensions() != NIL ? overloads_in_text(op->sql) : NIL)
+		last = later(last, paxos_extension_last_change(paxos_replicated_extension_of(lfirst(lc))));
+	return last;
+}
+
 int64
 paxos_resolution_last_change(const PaxosDdlOp *op)
 {
@@ -490,7 +528,7 @@ paxos_resolution_last_change(const PaxosDdlOp *op)
 		return 0;
 	last = paxos_last_change_of(list_concat(casts_of(op), changeable_types_of(op)));
 	last = later(last, paxos_overloads_last_change(op->sql));
-	return later(last, paxos_table_altered(PAXOS_EXTENSIONS_CHANGED_IN));
+	return later(last, last_change_of_extensions(op));
 }
 
 bool

@@ -47,6 +47,7 @@
 #include "catalog/pg_conversion.h"
 #include "catalog/pg_default_acl.h"
 #include "catalog/pg_event_trigger.h"
+#include "catalog/pg_extension.h"
 #include "catalog/pg_foreign_data_wrapper.h"
 #include "catalog/pg_foreign_server.h"
 #include "catalog/pg_namespace.h"
@@ -149,7 +150,7 @@ value_of(HeapTuple tuple, Relation rel, int column)
 }
 
 int64
-paxos_object_id(Oid class_id, Oid object_id)
+paxos_object_recorded_id(Oid class_id, Oid object_id)
 {
 	Oid catalog;
 	Oid index;
@@ -171,6 +172,12 @@ paxos_object_id(Oid class_id, Oid object_id)
 		id = DatumGetInt64(value_of(tuple, rel, OBJECT_ID));
 	table_close(rel, AccessShareLock);
 	return id;
+}
+
+int64
+paxos_object_id(Oid class_id, Oid object_id)
+{
+	return class_id != ExtensionRelationId ? paxos_object_recorded_id(class_id, object_id) : 0;
 }
 
 static HeapTuple
@@ -286,7 +293,8 @@ paxos_object_ids(void)
 		int64 *id = palloc(sizeof(int64));
 
 		*id = DatumGetInt64(value_of(tuple, rel, OBJECT_ID));
-		ids = lappend(ids, id);
+		if (DatumGetObjectId(value_of(tuple, rel, OBJECT_CLASS)) != ExtensionRelationId)
+			ids = lappend(ids, id);
 	}
 	systable_endscan(scan);
 	table_close(rel, AccessShareLock);

@@ -19,6 +19,9 @@
 /* The number of an object, the same on every node; 0: it is local to this node. */
 extern int64 paxos_object_id(Oid class_id, Oid object_id);
 
+/* The same, but also for an extension (extensions/record.c), which the function above and paxos_object_ids() leave out. */
+extern int64 paxos_object_recorded_id(Oid class_id, Oid object_id);
+
 /* The object of a number, and its last change; false: there is none. */
 extern bool paxos_object_of_id(int64 id, ObjectAddress *object, int64 *altered);
 

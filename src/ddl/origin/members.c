@@ -67,6 +67,7 @@
 #include "ddl/origin/members.h"
 #include "ddl/origin/transaction.h"
 #include "extensions/catalog.h"
+#include "extensions/record.h"
 #include "gate/function_objects.h"
 #include "net/connection.h"
 #include "replicated/database.h"
@@ -587,6 +588,39 @@ ask_at_once(List *members, px_node self, const Question *q)
 	return lacks;
 }
 
+/* Fills in the first three parameters. */
+static char **
+answers_of(List *members, const char *sql, const char **params, int n_params)
+{
+	Question q = {.sql = sql, .params = params, .n_params = n_params};
+	char *cluster;
+	char *version;
+	char *sender;
+	px_node self = paxos_caller_arguments(&cluster, &version, &sender);
+
+	params[0] = cluster;
+	params[1] = version;
+	params[2] = sender;
+	q.deadline = paxos_now_us() + (px_usec) paxos_connect_timeout_ms * 1000 * 2;
+	return ask_at_once(members, self, &q);
+}
+
+char *
+paxos_ddl_first_answer(const char *query, const char *argument)
+{
+	List *members = paxos_node_members();
+	const char *params[4] = {[3] = argument};
+	char **answers = answers_of(members, query, params, lengthof(params));
+
+	for (int i = 0; i < list_length(members); i++)
+	{
+		if (answers[i] != NULL)
+			return psprintf("node \"%s\": %s", ((PaxosMember *) list_nth(members, i))->name,
+							answers[i]);
+	}
+	return NULL;
+}
+
 /*
  * All at the same time, so it takes as long as the slowest one.  A server that is down refuses at once; a
  * machine that is silent takes paxos.connect_timeout, and whoever is there has as long again to answer.
@@ -597,15 +631,10 @@ static bool
 ask_members(const char *sql, const char **params, int n_params, const char *hint)
 {
 	List *members = paxos_node_members();
-	Question q = {.sql = sql, .params = params, .n_params = n_params};
 	char *first_lack = NULL;
 	char *first_name = NULL;
 	StringInfoData more;
-	char *cluster;
-	char *version;
-	char *sender;
 	char **lacks;
-	px_node self;
 
 	if (!paxos_ddl_asks_members)
 		return true;
@@ -613,12 +642,7 @@ ask_members(const char *sql, const char **params, int n_params, const char *hint
 	/* nobody has what it has made for this node */
 	if (paxos_ddl_in_transaction)
 		paxos_writeset_check_local();
-	self = paxos_caller_arguments(&cluster, &version, &sender);
-	params[0] = cluster;
-	params[1] = version;
-	params[2] = sender;
-	q.deadline = paxos_now_us() + (px_usec) paxos_connect_timeout_ms * 1000 * 2;
-	lacks = ask_at_once(members, self, &q);
+	lacks = answers_of(members, sql, params, n_params);
 
 	initStringInfo(&more);
 	for (int i = 0; i < list_length(members); i++)
@@ -746,6 +770,8 @@ paxos_ddl_ask_for_function(const char *function, const char *schema, const char 
 {
 	const char *params[6];
 
+	if (paxos_extensions_are_uncommitted()) /* it can be a member of one */
+		return;
 	if (paxos_needs_uncommitted_role("", owner))
 		return;
 	params[3] = function;
@@ -787,7 +813,7 @@ paxos_ddl_ask_to_try(const PaxosDdlOp *op)
 
 	if (paxos_needs_uncommitted_role(op->sql, op->owner))
 		return;
-	if (paxos_ddl_needs_own(op))
+	if (paxos_ddl_needs_own(op) || paxos_extensions_are_uncommitted())
 	{
 		paxos_ddl_ask_target_schemas(op);
 		return;
@@ -813,6 +839,10 @@ ask_extensions(List *extensions, const char *hint)
 {
 	const char *params[4];
 
+	/* Every node has a replicated one at the slot. */
+	extensions = list_difference_oid(extensions, paxos_replicated_extensions());
+	if (extensions == NIL)
+		return true;
 	params[3] = names_as_text(paxos_extension_describe(extensions));
 	return ask_members(
 		"SELECT paxos.check_extensions($1::pg_catalog.uuid, $2::int, $3::int, $4::text[])", params,
@@ -886,6 +916,8 @@ paxos_ddl_require_cast(const FormData_pg_cast *cast)
 							   getObjectDescription(&(ObjectAddress){CastRelationId, cast->oid, 0},
 													false)),
 						errdetail("It is local to this node."), errhint(PAXOS_CAST_HINT)));
+	if (paxos_extension_id(paxos_extension_of(CastRelationId, cast->oid)) != 0)
+		return;
 	if (paxos_extension_trusted(CastRelationId, cast->oid))
 		paxos_ddl_ask_extensions(list_make1_oid(paxos_extension_of(CastRelationId, cast->oid)));
 	paxos_ddl_ask(

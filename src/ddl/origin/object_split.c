@@ -34,6 +34,7 @@
 #include "ddl/deparse/query.h"
 #include "ddl/origin/object_split.h"
 #include "ddl/origin/object_statement.h"
+#include "extensions/record.h"
 #include "extensions/schema.h"
 #include "privileges/acl.h"
 #include "privileges/grantor.h"
@@ -49,7 +50,8 @@
 typedef struct GrantGroup
 {
 	PaxosPlace place;
-	Oid grantor; /* invalid for local objects */
+	Oid grantor;   /* invalid for local objects */
+	Oid extension; /* of local objects that are members of a replicated one */
 	GrantStmt *stmt;
 } GrantGroup;
 
@@ -103,6 +105,7 @@ group_for(List **groups, const GrantStmt *stmt, const ObjectAddress *object)
 {
 	PaxosPlace place = PAXOS_PLACE_LOCAL;
 	Oid grantor = InvalidOid;
+	Oid extension = InvalidOid;
 	GrantGroup *group;
 	ListCell *lc;
 
@@ -113,14 +116,16 @@ group_for(List **groups, const GrantStmt *stmt, const ObjectAddress *object)
 		place = PAXOS_PLACE_OBJECT;
 	if (place != PAXOS_PLACE_LOCAL)
 		grantor = paxos_grantor(stmt, object);
+	else if (paxos_replicates_all_ddl())
+		extension = paxos_replicated_extension_of(object);
 	foreach (lc, *groups)
 	{
 		group = lfirst(lc);
-		if (group->place == place && group->grantor == grantor)
+		if (group->place == place && group->grantor == grantor && group->extension == extension)
 			return group;
 	}
 	group = palloc(sizeof(GrantGroup));
-	*group = (GrantGroup){place, grantor, copyObject(unconstify(GrantStmt *, stmt))};
+	*group = (GrantGroup){place, grantor, extension, copyObject(unconstify(GrantStmt *, stmt))};
 	group->stmt->targtype = ACL_TARGET_OBJECT;
 	group->stmt->objects = NIL;
 	*groups = lappend(*groups, group);
@@ -244,7 +249,7 @@ split_grant(const GrantStmt *stmt, List **parts)
 	{
 		GrantGroup *group = lfirst(lc);
 
-		if (group->place == PAXOS_PLACE_LOCAL)
+		if (group->place == PAXOS_PLACE_LOCAL && !OidIsValid(group->extension))
 			local = group->stmt;
 		else
 			*parts = lappend(*parts, group->stmt);

@@ -50,7 +50,6 @@
 #include "ddl/origin/split_table.h"
 #include "ddl/origin/statement.h"
 #include "ddl/trial/trial.h"
-#include "extensions/change.h"
 #include "replicated/database.h"
 #include "sequences/ordered_catalog.h"
 #include "sequences/owned_catalog.h"
@@ -882,9 +881,6 @@ paxos_object_statement(PaxosUtility *u)
 	Node *stmt = u->pstmt->utilityStmt;
 	ObjectAddress object;
 	bool ours = false;
-
-	if (paxos_replicates_all_ddl() && paxos_extension_statement(u))
-		return true;
 
 	/* what an extension brings is its own */
 	if (creating_extension || !may_be_about_object(stmt) || sets_temporary_default_privileges(stmt))

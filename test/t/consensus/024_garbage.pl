@@ -75,6 +75,7 @@ my %known = (
 	check_extensions => { good => [ @head, "'{plpgsql,1.0,pg_catalog}'" ] },
 	create_extension => { good => [ @head, "'plpgsql'", 'NULL', 'NULL', "'public'", "'node'", 'false' ], any => [qw(name of_version schema path owner cascade)] },
 	check_conversion => { good => [ @head, "'{}'" ], any => [qw(objects)] },
+	compare_extension_tables => { good => [ @head, "''" ], any => [qw(digests)] },
 	check_roles => { good => [ @head, "'{node}'" ], any => [qw(roles)] },
 	greet => { good => [ @head, $incarnation, $instance, 0, 0, 0, $node, $version ],
 		lie => [qw(speaks incarnation instance remembered_incarnation remembered_promised remembered_accepted)] },

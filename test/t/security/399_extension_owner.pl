@@ -2,6 +2,7 @@
 use strict;
 use warnings;
 use PaxosCluster;
+use PaxosExtensions 'keep_extensions_local';
 use Test::More;
 
 my $c = PaxosCluster->new(nodes => 3);
@@ -10,6 +11,7 @@ my ($n1, $n2, $n3) = $c->nodes;
 $n1->sql($_)
   for 'SELECT paxos_replicate_database()', 'CREATE ROLE former LOGIN; CREATE ROLE heir LOGIN; CREATE ROLE boss LOGIN IN ROLE former, heir',
   'GRANT CREATE ON DATABASE postgres TO former, heir; GRANT CREATE ON SCHEMA public TO former; CREATE SCHEMA closed';
+keep_extensions_local($c);
 
 sub owners
 {

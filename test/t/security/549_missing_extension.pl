@@ -3,12 +3,14 @@
 use strict;
 use warnings;
 use PaxosCluster;
+use PaxosExtensions 'keep_extensions_local';
 use PaxosSchema;
 use Test::More;
 
 my $c = PaxosCluster->new(nodes => 3);
 my ($n1, $n2, $n3) = $c->nodes;
 $n1->sql($_) for 'SELECT paxos_replicate_database()', 'CREATE ROLE guest LOGIN', 'GRANT CREATE ON SCHEMA public TO guest';
+keep_extensions_local($c);
 $n1->sql(q{CREATE FUNCTION digest(varchar, text) RETURNS bytea RETURN bytea 'guest'; CREATE FUNCTION unaccent(varchar) RETURNS text RETURN 'guest'}, user => 'guest');
 $c->await_equal;
 

@@ -3,6 +3,7 @@
 use strict;
 use warnings;
 use PaxosCluster;
+use PaxosExtensions 'keep_extensions_local';
 use Test::More;
 
 my $c = PaxosCluster->new(nodes => 3);
@@ -11,6 +12,7 @@ my %app = (user => 'app');
 my $LOCAL = 'SET paxos.ddl = tables;';
 $n1->sql($_) for 'SELECT paxos_replicate_database()',
   'CREATE ROLE app LOGIN; GRANT CREATE ON DATABASE postgres TO app; GRANT CREATE ON SCHEMA public TO app';
+keep_extensions_local($c);
 $n1->sql($_, %app) for 'CREATE EXTENSION hstore', 'CREATE TABLE own (id int PRIMARY KEY)', 'CREATE SEQUENCE numbers';
 $n1->sql('CREATE TABLE other (id int PRIMARY KEY, h hstore)');
 $c->await_equal;

@@ -3,6 +3,7 @@
 use strict;
 use warnings;
 use PaxosCluster;
+use PaxosExtensions 'keep_extensions_local';
 use PaxosSchema;
 use Test::More;
 
@@ -11,6 +12,7 @@ my ($n1, $n2) = $c->nodes;
 my %app = (user => 'app');
 my $local = 'SET paxos.ddl = tables;';
 $n1->sql('CREATE ROLE app LOGIN; CREATE ROLE guest LOGIN; GRANT CREATE ON DATABASE postgres TO app; SELECT paxos_replicate_database()');
+keep_extensions_local($c);
 $n1->sql('GRANT CREATE ON SCHEMA public TO app, guest');
 $n1->sql("CREATE EXTENSION $_", %app) for qw(unaccent pg_trgm citext);
 $n1->sql(<<'END', %app);

@@ -1,14 +1,16 @@
 # An extension is not put into a schema that a third role has created under the same name on another node, and from
-# which that role could drop it (src/extensions/create.c, src/ddl/origin/members.c).
+# which that role could drop it (src/extensions/on_members.c, src/ddl/origin/members.c).
 use strict;
 use warnings;
 use PaxosCluster;
+use PaxosExtensions 'keep_extensions_local';
 use Test::More;
 
 my $c = PaxosCluster->new(nodes => 2);
 my ($n1, $n2) = $c->nodes;
 my $local = 'SET paxos.ddl = tables;';
 $n1->sql('CREATE ROLE guest LOGIN; GRANT CREATE ON DATABASE postgres TO guest; SELECT paxos_replicate_database()');
+keep_extensions_local($c);
 $n1->sql("$local CREATE SCHEMA taken; CREATE SCHEMA shared");
 $n2->sql("$local CREATE SCHEMA shared");
 $n2->sql("$local CREATE SCHEMA taken", user => 'guest');

@@ -2,11 +2,13 @@
 use strict;
 use warnings;
 use PaxosCluster;
+use PaxosExtensions 'keep_extensions_local';
 use Test::More;
 
 my $c = PaxosCluster->new(nodes => 2);
 my ($n) = $c->nodes;
 $n->sql($_) for 'SELECT paxos_replicate_database()', 'CREATE ROLE app LOGIN', 'GRANT CREATE ON SCHEMA public TO app', 'GRANT CREATE ON DATABASE postgres TO app';
+keep_extensions_local($n->{cluster});
 $n->sql(<<'SQL', user => 'app');
 CREATE SCHEMA app;
 CREATE EXTENSION tcn SCHEMA app;

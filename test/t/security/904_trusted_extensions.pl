@@ -2,6 +2,7 @@
 use strict;
 use warnings;
 use PaxosCluster;
+use PaxosExtensions 'keep_extensions_local';
 use PaxosSchema;
 use Test::More;
 
@@ -10,6 +11,7 @@ my ($n1, $n2, $n3) = $c->nodes;
 my %guest = (user => 'guest');
 my $LOCAL = 'SET paxos.ddl = tables';
 $n1->sql($_) for 'SELECT paxos_replicate_database()', 'CREATE ROLE guest LOGIN', 'GRANT CREATE ON DATABASE postgres TO guest';
+keep_extensions_local($c);
 $n1->sql($_)
   for 'CREATE TABLE t (id int PRIMARY KEY, v int[], w int[], s smallint[], x text)', q{INSERT INTO t VALUES (1, '{1,NULL}', '{1,NULL}', '{1}', 'x')},
   q{CREATE FUNCTION digest(v anyelement, salt text) RETURNS bytea IMMUTABLE LANGUAGE sql AS 'SELECT ''mine''::bytea'};

@@ -3,6 +3,7 @@
 use strict;
 use warnings;
 use PaxosCluster;
+use PaxosExtensions 'keep_extensions_local';
 use PaxosSchema;
 use Test::More;
 
@@ -10,6 +11,7 @@ my $c = PaxosCluster->new(nodes => 3);
 my ($n1, $n2) = $c->nodes;
 plan skip_all => 'hstore is not installed' if !$n1->sql(q{SELECT count(*) FROM pg_available_extensions WHERE name = 'hstore'});
 $n1->sql('SELECT paxos_replicate_database()');
+keep_extensions_local($c);
 $n1->sql('CREATE ROLE app LOGIN; GRANT CREATE ON DATABASE postgres TO app');
 $c->await_equal;
 

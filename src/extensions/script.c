@@ -1,0 +1,147 @@
+/*
+ * script.c
+ *	  Running the script of an extension on behalf of the cluster.
+ *
+ * Every node runs the script itself, but only the origin has the issuer's settings.  postgis_topology, for example, derives the
+ * database's search path from the session's.  So statements that store settings are skipped, and the origin issues them afterwards,
+ * which replicates their result.  What a script sets for its session must not stay in a learner, and is repeated likewise.
+ *
+ * State: whether a script is running; on the origin, the statements that the last one has left out.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "catalog/pg_authid.h"
+#include "commands/dbcommands.h"
+#include "commands/extension.h"
+#include "miscadmin.h"
+#include "utils/acl.h"
+#include "utils/builtins.h"
+#include "utils/guc.h"
+#include "utils/memutils.h"
+
+#include "base/stand_aside.h"
+#include "ddl/apply/statement.h"
+#include "ddl/deparse/query.h"
+#include "ddl/trial/trial.h"
+#include "extensions/apply.h"
+#include "extensions/script.h"
+
+typedef struct Skipped
+{
+	Node *stmt;
+	Oid role;
+} Skipped;
+
+static bool running = false;
+static List *skipped =
+	NIL; /* in TopTransactionContext; valid from a script to the end of its statement */
+
+static void
+allow_creation(Oid role, bool allow)
+{
+	char *sql = psprintf("%s CREATE ON DATABASE %s %s %s", allow ? "GRANT" : "REVOKE",
+						 quote_identifier(get_database_name(MyDatabaseId)), allow ? "TO" : "FROM",
+						 quote_identifier(GetUserNameFromId(role, false)));
+
+	paxos_ddl_run_statement(paxos_ddl_parse_one(sql, T_GrantStmt), sql);
+}
+
+/* The script's own triggers and foreign keys have to act.  But the same setting decides about event triggers. */
+static void
+enable_triggers(void)
+{
+	if (paxos_ddl_texts("SELECT evtname::text FROM pg_event_trigger WHERE evtenabled IN ('O', 'R')",
+						0, NULL, NULL, NULL) == NIL)
+		(void) set_config_option("session_replication_role", "origin", PGC_SUSET, PGC_S_SESSION,
+								 GUC_ACTION_SAVE, true, ERROR, false);
+}
+
+void
+paxos_script_run(Node *stmt, const char *sql, Oid role)
+{
+	bool lacks_privilege = PaxosDatabaseAclCheck(MyDatabaseId, role, ACL_CREATE) != ACLCHECK_OK;
+	int nest_level;
+	Oid user;
+	int security;
+
+	if (lacks_privilege)
+		allow_creation(role, true);
+	nest_level = NewGUCNestLevel();
+	(void) set_config_option("default_table_access_method", "heap", PGC_USERSET, PGC_S_SESSION,
+							 GUC_ACTION_SAVE, true, ERROR, false);
+	enable_triggers();
+	GetUserIdAndSecContext(&user, &security);
+	SetUserIdAndSecContext(role, security | SECURITY_LOCAL_USERID_CHANGE);
+	skipped = NIL;
+	running = paxos_runs_script = true;
+	PG_TRY();
+	{
+		paxos_ddl_run_statement(stmt, sql);
+	}
+	PG_FINALLY();
+	{
+		running = paxos_runs_script = false;
+	}
+	PG_END_TRY();
+	SetUserIdAndSecContext(user, security);
+	AtEOXact_GUC(false, nest_level); /* which also undoes a plain SET */
+	if (lacks_privilege)
+		allow_creation(role, false);
+}
+
+/* A learner's default has no user's schemas, so the rest of the script would miss the extensions that it requires. */
+static bool
+extends_default_path(Node *stmt)
+{
+	VariableSetStmt *set = (VariableSetStmt *) stmt;
+	const char *path;
+
+	if (!IsA(stmt, VariableSetStmt) || set->kind != VAR_SET_VALUE ||
+		strcmp(set->name, "search_path") != 0)
+		return false;
+	path = GetConfigOptionResetString("search_path");
+	return strncmp(ExtractSetVariableArgs(set), path, strlen(path)) == 0;
+}
+
+bool
+paxos_script_skips(const PaxosUtility *u)
+{
+	Node *stmt = u->pstmt->utilityStmt;
+	bool stores = IsA(stmt, AlterDatabaseSetStmt) || IsA(stmt, AlterRoleSetStmt);
+	MemoryContext caller;
+	Skipped *entry;
+
+	if (!running || !creating_extension)
+		return false;
+	if (paxos_applying)
+		return stores || extends_default_path(stmt);
+	if (!(stores || (IsA(stmt, VariableSetStmt) && !((VariableSetStmt *) stmt)->is_local)))
+		return false;
+	caller = MemoryContextSwitchTo(TopTransactionContext);
+	entry = palloc(sizeof(Skipped));
+	*entry = (Skipped){copyObject(stmt), GetUserId()};
+	skipped = lappend(skipped, entry);
+	MemoryContextSwitchTo(caller);
+	return stores;
+}
+
+void
+paxos_script_run_skipped(void)
+{
+	List *statements = skipped;
+	Oid user;
+	int security;
+	ListCell *lc;
+
+	skipped = NIL;
+	GetUserIdAndSecContext(&user, &security);
+	foreach (lc, statements)
+	{
+		const Skipped *entry = lfirst(lc);
+
+		SetUserIdAndSecContext(entry->role, security | SECURITY_LOCAL_USERID_CHANGE);
+		paxos_ddl_run_parsed("", entry->stmt);
+		SetUserIdAndSecContext(user, security);
+	}
+}
