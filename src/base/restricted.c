@@ -59,6 +59,7 @@ static const char *const names[] = {
 	"forward_batches",
 	"greet",
 	"hand_over",
+	"health",
 	"introduce",
 	"is_instance",
 	"join_record",

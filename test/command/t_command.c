@@ -440,10 +440,13 @@ test_commands(void)
 	c = (PaxosCommand){.kind = PAXOS_COMMAND_ANALYZE};
 	c.u.analyze = (PaxosAnalyzeOp){2, (char *[]){"public", "sale", "shop", "item"}};
 	bytes = paxos_command_encode(&c, &len);
-	ok(paxos_command_decode(bytes, len, &back) && back.kind == PAXOS_COMMAND_ANALYZE &&
-		   back.u.analyze.n_tables == 2 && same_text(back.u.analyze.names[3], "item"),
-	   "an ANALYZE is decoded to what it was");
-	torment(bytes, len, command_is_canonical, "ANALYZE");
+	ok(format_in_use < PAXOS_VERSION_1_3
+		   ? refuses(&c)
+		   : paxos_command_decode(bytes, len, &back) && back.kind == PAXOS_COMMAND_ANALYZE &&
+				 back.u.analyze.n_tables == 2 && same_text(back.u.analyze.names[3], "item"),
+	   "from format 5 on, an ANALYZE is decoded to what it was");
+	if (format_in_use >= PAXOS_VERSION_1_3)
+		torment(bytes, len, command_is_canonical, "ANALYZE");
 
 	c = set_command();
 	bytes = paxos_command_encode(&c, &len);
@@ -501,10 +504,12 @@ test_commands(void)
 	c = set_command();
 	c.u.set.rows[0].new_version = 5;
 	ok(refuses(&c), "a version's name is refused in a table that is not in order");
-	c.u.set.tables[0].hold |= PAXOS_TABLE_IN_ORDER;
+	c.u.set.tables[1].hold |= PAXOS_TABLE_IN_ORDER;
 	bytes = paxos_command_encode(&c, &len);
-	ok(paxos_command_decode(bytes, len, &back) && back.u.set.rows[0].new_version == 5 &&
-		   back.u.set.rows[0].what == PAXOS_ROW_PRESENT,
+	ok(format_in_use < PAXOS_VERSION_1_3
+		   ? refuses(&c)
+		   : paxos_command_decode(bytes, len, &back) && back.u.set.rows[0].new_version == 5 &&
+				 back.u.set.rows[0].what == PAXOS_ROW_PRESENT,
 	   "and kept in one that is");
 	c = set_command();
 	c.u.set.rows[0].what = PAXOS_ROW_FEED_PRESENT;
@@ -515,7 +520,9 @@ test_commands(void)
 	c.u.set.rows[0].n_key = 0;
 	c.u.set.rows[0].n_row = PAXOS_MESSAGE_COLUMNS;
 	bytes = paxos_command_encode(&c, &len);
-	ok(paxos_command_decode(bytes, len, &back) && back.u.set.rows[0].what == PAXOS_ROW_MESSAGE,
+	ok(format_in_use < PAXOS_VERSION_1_3 ? refuses(&c)
+										 : paxos_command_decode(bytes, len, &back) &&
+											   back.u.set.rows[0].what == PAXOS_ROW_MESSAGE,
 	   "a message is a row without a table");
 	c.u.set.rows[0].n_row--;
 	ok(refuses(&c), "one that lacks a column is refused");

@@ -1,4 +1,5 @@
 # PostGIS with topology, pg_partman and PgQ, as Debian packages them: through all nodes, and on one that joins.
+# Needs other extensions.
 use strict;
 use warnings;
 use PaxosCluster;

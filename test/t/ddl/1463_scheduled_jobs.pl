@@ -1,5 +1,6 @@
 # The jobs of pg_cron and the maintenance of pg_partman run once in the cluster, and go on after a node has failed.
 # Takes long: pg_cron starts jobs at full minutes.
+# Needs other extensions.
 use strict;
 use warnings;
 use PaxosCluster;

@@ -12,7 +12,7 @@ sub decide { my ($what, @names) = @_; $decision{$_} = $what for @names; return; 
 
 # No EXECUTE but for superusers.
 decide closed => qw(
-  lock_invitation
+  lock_invitation drain undrain paxos_drain paxos_undrain recover_as
   barrier create_cluster fail_command leave_cluster rebuild_text recover_from_majority_loss rejoin replicate_database resync transfer_leadership
   paxos_alter_member paxos_create_cluster paxos_demote_member paxos_fail_command paxos_leave_cluster
   paxos_promote_member paxos_rebuild_text paxos_recover_from_majority_loss paxos_rejoin
