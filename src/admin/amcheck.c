@@ -48,8 +48,10 @@ PG_FUNCTION_INFO_V1(paxos_sql_check_storage);
 
 #define CATCH_UP_US UINT64CONST(10000000)
 
+/* Versions before 1.3 lack verify_heapam(), so a function of that name could be anybody's. */
 static const char *const schema_query =
-	"SELECT extnamespace::regnamespace::text FROM pg_extension WHERE extname = 'amcheck'";
+	"SELECT extnamespace::regnamespace::text FROM pg_extension"
+	" WHERE extname = 'amcheck' AND extversion NOT IN ('1.0', '1.1', '1.2')";
 
 /* The arguments have the exact types, so no other function of these names can be chosen. */
 #define HEAP_QUERY                                                                                                \
@@ -80,9 +82,10 @@ amcheck_schema(void)
 	List *schemas = paxos_ddl_texts(schema_query, 0, NULL, NULL, NULL);
 
 	if (schemas == NIL)
-		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("extension \"amcheck\" is not installed"),
-						errhint("Run CREATE EXTENSION amcheck.")));
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("extension \"amcheck\" is not installed, or is older than version 1.3"),
+				 errhint("Run CREATE EXTENSION amcheck, or ALTER EXTENSION amcheck UPDATE.")));
 	return linitial(schemas);
 }
 

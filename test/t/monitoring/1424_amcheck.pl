@@ -18,6 +18,15 @@ INSERT INTO item SELECT 0, string_agg(md5(g::text), '') FROM generate_series(1, 
 CREATE TABLE own (id int) USING heap;
 END
 $n1->fails('SELECT paxos_amcheck()', '55000', qr/CREATE EXTENSION amcheck/, 'it needs amcheck');
+$n1->sql(<<'END');
+CREATE EXTENSION amcheck VERSION '1.2';
+GRANT CREATE ON SCHEMA public TO ann;
+SET ROLE ann;
+CREATE FUNCTION verify_heapam(regclass, boolean, boolean, text, bigint, bigint, OUT blkno bigint, OUT offnum int, OUT attnum int, OUT msg text)
+  LANGUAGE sql AS 'SELECT 0, 0, 0, current_user';
+END
+$n1->fails('SELECT paxos_amcheck()', '55000', qr/ALTER EXTENSION amcheck UPDATE/, "a user's function does not stand in for one that amcheck lacks");
+$n1->sql('DROP FUNCTION verify_heapam; DROP EXTENSION amcheck');
 $n1->sql('CREATE SCHEMA "my tools"; CREATE EXTENSION amcheck SCHEMA "my tools"');
 $n1->fails('SELECT paxos_amcheck()', '42501', qr/permission denied/, 'it is for administrators', user => 'ann');
 $n1->fails(q{SELECT paxos_amcheck('own')}, '42809', qr/not a consensus table/, 'a local table');
