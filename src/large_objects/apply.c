@@ -201,8 +201,9 @@ find_role(const char *name, Oid otherwise)
 	return otherwise;
 }
 
+/* A grantor's own grant option can come later in the list, so aclupdate() is told that each grantor is the owner. */
 static Acl *
-read_privileges(const char *text, Oid owner)
+read_privileges(const char *text)
 {
 	Acl *acl = make_empty_acl();
 	ListCell *lc;
@@ -218,7 +219,7 @@ read_privileges(const char *text, Oid owner)
 						privileges | ACL_GRANT_OPTION_FOR(strtoul(rest, NULL, 10))};
 
 		if (to_public || OidIsValid(item.ai_grantee))
-			acl = aclupdate(acl, &item, ACL_MODECHG_ADD, owner, DROP_RESTRICT);
+			acl = aclupdate(acl, &item, ACL_MODECHG_ADD, item.ai_grantor, DROP_RESTRICT);
 	}
 	return acl;
 }
@@ -230,7 +231,7 @@ read_properties(const PaxosSetRow *row)
 	Oid owner = find_role(text_of(row->n_row, row->row, PAXOS_LARGE_OBJECT_OWNER, false),
 						  BOOTSTRAP_SUPERUSERID);
 
-	return (Properties){owner, privileges != NULL ? read_privileges(privileges, owner) : NULL,
+	return (Properties){owner, privileges != NULL ? read_privileges(privileges) : NULL,
 						text_of(row->n_row, row->row, PAXOS_LARGE_OBJECT_COMMENT, true)};
 }
 

@@ -100,6 +100,15 @@ is($n1->sql("SELECT oid, lomowner::regrole, lomacl FROM pg_largeobject_metadata 
 	"$own|bob|{bob=rw/bob}", 'REASSIGN OWNED and DROP OWNED');
 agree('roles');
 
+$n1->sql(<<'END');
+CREATE ROLE ed; CREATE ROLE flo;
+GRANT SELECT ON LARGE OBJECT 102 TO bob, ed WITH GRANT OPTION;
+SET ROLE ed; GRANT SELECT ON LARGE OBJECT 102 TO flo WITH GRANT OPTION;
+SET ROLE bob; GRANT SELECT ON LARGE OBJECT 102 TO ed WITH GRANT OPTION;
+RESET ROLE; REVOKE SELECT ON LARGE OBJECT 102 FROM ed;
+END
+agree("a grant that precedes its grantor's grant option");
+
 # ---- conflicts ----
 my @sessions = map { $_->session } $n1, $n2, $n3;
 my ($s1, $s2) = @sessions;
@@ -154,4 +163,8 @@ my $n4 = $c->add_newcomer('four', cut => -1);
 agree('a node that joins');
 my $dump = dump_of($n1, '--no-subscriptions');
 ok(dump_of($_, '--no-subscriptions') eq $dump, 'the dump of node ' . $_->id . ' is the same') for $n2, $n3, $n4;
+
+$n2->run('vacuumlo', 'vacuumlo', '-h', $n2->host, '-p', $n2->{port}, qw(-U postgres postgres));
+is($n4->sql_after_barrier("SELECT oid FROM pg_largeobject_metadata WHERE oid IN (102, 301, $dear)"), $dear, 'vacuumlo keeps only what tables refer to');
+agree('vacuumlo');
 done_testing;
