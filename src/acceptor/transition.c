@@ -76,6 +76,7 @@
 #include "acceptor/transition.h"
 #include "base/alarm.h"
 #include "base/shmem.h"
+#include "session/fitness.h"
 #include "session/queue.h"
 
 PaxosTransition paxos_staged;
@@ -148,6 +149,9 @@ connection_ended(int code, Datum arg)
 	px_acceptor_closed(&paxos_shared->acceptor, paxos_my_owner, paxos_now_us());
 	after = paxos_shared->acceptor;
 	LWLockRelease(paxos_acceptor_lock);
+
+	if (before.open && !after.open)
+		paxos_fitness_stream_closed(after.lost_at);
 
 	/* A transition that has not committed is thrown away by the abort to come. */
 	wake_for_change(&before, &after);

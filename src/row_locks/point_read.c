@@ -15,8 +15,8 @@
  * node may have inserted it; the statement then waits like any other.  Either way it scans with a new
  * snapshot.
  *
- * A node that has been cut off may still take itself for the lock manager.  So a lock counts only on a node
- * that has just been up to date.
+ * A node that has been cut off may still take itself for the lock manager, or use the locks that it has kept.  So a
+ * lock counts only on a node that has just been up to date, and has no reason to doubt that it is fit.
  *
  * State: the scans of such statements; each entry lives in its query's memory.
  */
@@ -44,6 +44,7 @@
 #include "row_locks/access_method.h"
 #include "row_locks/locking_clause.h"
 #include "row_locks/point_read.h"
+#include "session/fitness.h"
 #include "tables/table.h"
 #include "writeset/calls.h"
 
@@ -52,7 +53,7 @@
 bool
 paxos_row_locks_replace_read_index(void)
 {
-	return paxos_row_locks_wanted() && paxos_looks_available();
+	return paxos_row_locks_wanted() && paxos_looks_available() && paxos_fitness_is_certain();
 }
 
 /* Does the clause compare this column of the index with a value that is the same for all rows? */

@@ -38,8 +38,9 @@
 
 typedef struct Shared
 {
-	slock_t mutex; /* protects the roster */
+	slock_t mutex; /* protects the next two */
 	px_roster roster;
+	px_usec stream_closed_at;
 	pg_atomic_uint32 wanted;
 	volatile sig_atomic_t pulses; /* in the learner's current transaction; only it writes this */
 } Shared;
@@ -96,6 +97,28 @@ bool
 paxos_is_fit(px_node node)
 {
 	return px_is_fit(paxos_grade(node));
+}
+
+void
+paxos_fitness_stream_closed(px_usec now)
+{
+	SpinLockAcquire(&shared->mutex);
+	shared->stream_closed_at = now;
+	SpinLockRelease(&shared->mutex);
+}
+
+/* The leader waits for a silent node, but not for one whose connection has closed.  It cannot tell that one, either. */
+bool
+paxos_fitness_is_certain(void)
+{
+	px_usec timeout_us = (px_usec) paxos_election_timeout_ms * 1000;
+	bool graded_since;
+
+	SpinLockAcquire(&shared->mutex);
+	graded_since = shared->roster.valid_until == 0 ||
+				   shared->roster.valid_until > shared->stream_closed_at + timeout_us;
+	SpinLockRelease(&shared->mutex);
+	return graded_since && paxos_is_fit(paxos_shared->node_id);
 }
 
 const char *

@@ -11,6 +11,10 @@ extern px_rating paxos_rating(px_node node);
 extern px_grade paxos_grade(px_node node);
 extern bool paxos_is_fit(px_node node);
 
+/* Is this node fit, by a grade that is newer than the last loss of the leader's stream? */
+extern bool paxos_fitness_is_certain(void);
+extern void paxos_fitness_stream_closed(px_usec now);
+
 /* What is wrong with an unfit node, as the predicate of a sentence. */
 extern const char *paxos_grade_text(px_grade grade);
 

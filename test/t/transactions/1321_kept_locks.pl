@@ -4,6 +4,7 @@
 # Fails without each of these:
 #	a serial key is locked as drawn (paxos_lock_key_is_drawn) ("needs no message")
 #	an explicit key is not (paxos_number_is_drawn) ("an explicit key has waited")
+#	a node doubts its locks when the leader's stream closes (paxos_fitness_is_certain) ("the old row")
 #	a node that drains keeps nothing (may_keep) ("has drained")
 use strict;
 use warnings;
@@ -113,6 +114,30 @@ blocks($mine, 'UPDATE topic SET posts = 2 WHERE id = 3');
 $theirs->ask("UPDATE counter SET n = 0 WHERE id = $own");
 my %errors = errors($mine, $theirs);
 like(join('', values %errors), qr/\A[^\n]*40P01(?!.*ERROR)/s, 'a deadlock through a private lock has one victim');
+
+# Nobody waits for a node whose connections close, and nobody can tell it that its locks are gone.
+begin_privately();
+$mine->end;
+my $hba = $keeper->datadir . '/pg_hba.conf';
+my $rules = PaxosCluster::Node::slurp($hba);
+sub set_rules
+{
+	my ($text) = @_;
+	open my $file, '>', $hba or die "$hba: $!";
+	print {$file} "$text\n";
+	close $file or die "$hba: $!";
+	return $mine->query('SELECT pg_reload_conf()');
+}
+set_rules("local all all reject\nhost all all all reject");
+PaxosCluster::poll('logins are rejected', sub { !eval { $keeper->sql('SELECT 1') } });
+$mine->query(q{SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name IN ('paxos stream', 'paxos mail')});
+is($theirs->query("BEGIN; UPDATE counter SET n = -1 WHERE id = $own; COMMIT"), '', 'a row that a disconnected node has kept is changed');
+like($mine->query("BEGIN; SET LOCAL paxos.read_consistency = linearizable; SET LOCAL paxos.statement_timeout = '100ms';
+	SELECT n FROM counter WHERE id = $own FOR NO KEY UPDATE"), qr/57P03/, 'that node does not return the old row');
+$mine->query('ROLLBACK');
+set_rules($rules);
+PaxosCluster::poll('logins are accepted', sub { eval { $keeper->sql('SELECT 1') } });
+$c->await_equal;
 
 begin_privately();
 $mine->end;
