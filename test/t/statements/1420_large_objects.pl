@@ -135,8 +135,9 @@ agree('conflicts');
 $s2->query("BEGIN; SELECT lo_put($dear, 0, 'D')");
 $n2->held_back(sub {
 	$n1->sql("SELECT lo_put($dear, 5, 'S')");
+	my $winner = $n1->sql('SELECT chosen FROM paxos.status');
 	$s2->ask('COMMIT');
-	$n1->poll_sql('SELECT chosen > ' . $n1->sql('SELECT paxos_session_token()') =~ s/.*://r . ' FROM paxos.status');
+	$n1->poll_sql("SELECT chosen > $winner FROM paxos.status");
 });
 like($s2->answer, qr/40001/, 'a write that is overtaken in the log fails');
 is(text_of($n3, $dear), 'dear Sir', 'and leaves no trace');
