@@ -1,7 +1,7 @@
 # pgvector: columns and indexes through all nodes, and on one that joins.
 #
-# Debian 12 has no package.  PGVECTOR names the prefix of a build for the server's major version, for PostgreSQL 15 that of
-#	micromamba create -p DIRECTORY -c conda-forge --no-deps pgvector=0.5.1
+# Debian 12 has no package.  PGVECTOR names the prefix of a build for the server's major version.  For PostgreSQL 15,
+# scripts/test gets one from conda-forge if micromamba is installed.
 use strict;
 use warnings;
 use File::Find;
