@@ -142,8 +142,7 @@ load_cluster(bool ask_others)
 			ask_member(member, conn);
 		complete_from_view(member, view);
 
-		for (int j = 0; j < PQntuples(member->alarms); j++)
-			cluster.superseded |= equal(field(member->alarms, j, "alarm"), "superseded");
+		cluster.superseded |= has_alarm(member, "superseded");
 		cluster.voters += member->voter;
 		cluster.voters_up += member->voter && member_is_up(member);
 
@@ -227,6 +226,27 @@ bool
 member_is_up(const Member *member)
 {
 	return equal(member_state(member), "member") || equal(member_state(member), "reachable");
+}
+
+bool
+has_alarm(const Member *member, const char *alarm)
+{
+	for (int i = 0; i < PQntuples(member->alarms); i++)
+	{
+		if (equal(field(member->alarms, i, "alarm"), alarm))
+			return true;
+	}
+	return false;
+}
+
+const char *
+why_no_vote(const Member *member)
+{
+	if (!member_is_up(member))
+		return member_state(member);
+	if (has_alarm(member, "draining"))
+		return "draining";
+	return has_alarm(member, "log not written") ? "unable to write its log" : NULL;
 }
 
 int

@@ -60,6 +60,10 @@ extern const Member *own_member(const Cluster *cluster);
 /* The state in the member's paxos.status, "reachable" if only that is known, or "unreachable". */
 extern const char *member_state(const Member *member);
 extern bool member_is_up(const Member *member);
+extern bool has_alarm(const Member *member, const char *alarm);
+
+/* NULL if its vote can be counted on.  A member that is draining is about to stop. */
+extern const char *why_no_vote(const Member *member);
 
 /* How many more voters may fail.  Negative if a majority is down. */
 extern int failures_tolerated(const Cluster *cluster);

@@ -311,6 +311,14 @@ psql_command(const char *port, const char *database, const char *statement)
 				  quote_shell(database), quote_shell(printable_statement(statement)));
 }
 
+const char *
+paxosctl_command(const char *port, const char *database, const char *arguments)
+{
+	return format("paxosctl %s%s -d %s", arguments,
+				  port == NULL || equal(port, "5432") ? "" : format(" -p %s", quote_shell(port)),
+				  quote_shell(database));
+}
+
 void
 hide_statements(PGconn *conn)
 {

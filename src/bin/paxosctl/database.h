@@ -61,8 +61,9 @@ extern PGresult *query_extension(PGconn *conn, const char *sql);
 /* What stands for "paxos_" in the name of an administrative function. */
 extern const char *function_prefix(PGconn *conn);
 
-/* A shell command that runs the statement on the server's own machine. */
+/* Shell commands that run the statement, or paxosctl, on the server's own machine. */
 extern const char *psql_command(const char *port, const char *database, const char *statement);
+extern const char *paxosctl_command(const char *port, const char *database, const char *arguments);
 
 /* Keeps the statements of a superuser's session out of the server log and the statistics. */
 extern void hide_statements(PGconn *conn);

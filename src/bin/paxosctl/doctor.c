@@ -307,7 +307,7 @@ check_quorum(const Cluster *cluster)
 				cluster->voters);
 		suggest_for_missing_voters(cluster);
 		suggest(CHECK, "if they are lost for good, to see what a new cluster would keep",
-				sql_on(self, "SELECT %srecover_from_majority_loss()", prefix_on(self)));
+				paxosctl_on(self, "recover"));
 	}
 	else if (cluster->leader == NULL)
 	{
@@ -355,7 +355,7 @@ report_superseded(const Cluster *cluster)
 
 	problem(NULL, "superseded", "has been superseded by a recovery, and must not be used any more");
 	suggest(FIX, "to drop its consensus tables, after you have saved any rows that only it has",
-			sql_on(self, "SELECT %sleave_cluster(force => true)", prefix_on(self)));
+			paxosctl_on(self, "leave --force"));
 	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
 	{
 		if (!equal(m->error, NOT_THIS_MEMBER) || self == NULL || self->conninfo == NULL)
@@ -387,7 +387,7 @@ command_doctor(void)
 	{
 		problem(NULL, "state", "does not include this server, whose state is \"%s\"", node_state());
 		if (equal(node_state(), "removed"))
-			suggest(FIX, "to join again", sql_on(NULL, "CALL %srejoin()", prefix_on(NULL)));
+			suggest(FIX, "to join again", paxosctl_on(NULL, "rejoin"));
 		else
 			suggest(CHECK, "to watch it join", (ShellCommand){NULL, "paxosctl status --watch"});
 	}

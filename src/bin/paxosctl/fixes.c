@@ -47,12 +47,25 @@ prefix_on(const Member *member)
 	return function_prefix(session_of(member));
 }
 
+static const char *
+port_of(const Member *member)
+{
+	return member != NULL && member->session == NULL && member->conninfo != NULL
+			   ? format("%d", member->address.port)
+			   : setting_of(member, "port");
+}
+
+ShellCommand
+paxosctl_on(const Member *member, const char *arguments)
+{
+	return (ShellCommand){member,
+						  paxosctl_command(port_of(member), PQdb(session_of(member)), arguments)};
+}
+
 ShellCommand
 sql_on(const Member *member, const char *fmt, ...)
 {
-	const char *port = member != NULL && member->session == NULL && member->conninfo != NULL
-						   ? format("%d", member->address.port)
-						   : setting_of(member, "port");
+	const char *port = port_of(member);
 	va_list args;
 	const char *statement;
 
@@ -328,7 +341,7 @@ suggest_for_alarm(const Cluster *cluster, const Member *member, int row)
 
 	if (equal(alarm, "amnesia"))
 		suggest(FIX, "to drop its consensus tables and load them from another member",
-				sql_on(member, "CALL %srejoin()", prefix));
+				paxosctl_on(member, "rejoin"));
 	else if (equal(alarm, "divergence"))
 		suggest(FIX, "to replace its consensus tables with those of another member",
 				sql_on(member, "SELECT %sresync()", prefix));
@@ -376,7 +389,7 @@ void
 suggest_for_state(const Member *member)
 {
 	if (equal(member_state(member), "removed"))
-		suggest(FIX, "to join again", sql_on(member, "CALL %srejoin()", prefix_on(member)));
+		suggest(FIX, "to join again", paxosctl_on(member, "rejoin"));
 	else
 		suggest(CHECK, "to watch its progress", (ShellCommand){member, "paxosctl status --watch"});
 }

@@ -9,6 +9,7 @@
 
 /* Commands for a member's server.  NULL is this server, if it is not a member. */
 extern ShellCommand sql_on(const Member *member, const char *fmt, ...) PRINTF_LIKE(2, 3);
+extern ShellCommand paxosctl_on(const Member *member, const char *arguments);
 extern ShellCommand set_on(const Member *member, const char *name, const char *value);
 extern ShellCommand control(const Member *member, const char *action);
 

@@ -50,9 +50,7 @@ check_state(const char *state)
 	if (!is_in_cluster(state))
 		return;
 	leave = format("To drop its consensus tables and leave that cluster, run: %s",
-				   psql_command(server_setting("port"), server.database,
-								format("SELECT %sleave_cluster(force => true)",
-									   function_prefix(server.conn))));
+				   paxosctl_command(server_setting("port"), server.database, "leave --force"));
 	if (!has_fingerprint(read_authority(), &sponsor.token.authority))
 		fail(EXIT_ERROR, "\"paxosctl init\" is for the first server only.", leave,
 			 "this server is already in another cluster");

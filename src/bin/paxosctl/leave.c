@@ -14,10 +14,90 @@
 #include "report.h"
 #include "server.h"
 
+/* For a member that is only a moment behind. */
+#define CATCH_UP_SECONDS 3
+
+static long long
+applied_by(const Member *member)
+{
+	PGresult *row =
+		member->conn != NULL
+			? try_query(member->conn, "SELECT applied FROM paxos.status", NO_PARAMETERS)
+			: try_query(server.conn, "SELECT applied FROM paxos.cluster WHERE node_id = $1",
+						PARAMETERS(format("%d", member->id)));
+
+	return field(row, 0, "applied") != NULL ? field_number(row, 0, "applied") : -1;
+}
+
+/* A member that lags may need a snapshot, which a witness cannot give. */
+static bool
+has_copy(const Cluster *cluster, const Member *self)
+{
+	double deadline = seconds_now() + CATCH_UP_SECONDS;
+
+	do
+	{
+		for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
+		{
+			if (!m->self && m->voter && !m->witness && member_is_up(m) &&
+				(options.force || (!has_alarm(m, "divergence") && applied_by(m) >= self->applied)))
+				return true;
+		}
+		pause_briefly();
+	} while (seconds_now() < deadline);
+	return false;
+}
+
+/* NULL if the cluster would go on without this member, and has its data.  With --force, NULL if the removal is possible. */
+static const char *
+why_not_removable(const Cluster *cluster, const Member *self)
+{
+	Cluster rest = {.voters = cluster->voters - self->voter};
+	Buffer missing = {0};
+
+	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
+	{
+		if (!m->voter || m->self)
+			continue;
+		if (options.force ? member_is_up(m) : why_no_vote(m) == NULL)
+			rest.voters_up++;
+		else
+			append(&missing, "  Member \"%s\" is %s.", m->name, why_no_vote(m));
+	}
+	if (!member_is_up(self))
+		return format("It is %s.", member_state(self));
+	if (!has_copy(cluster, self))
+		return format("No other voter has all of its data.%s", contents(&missing));
+	if (!has_quorum(cluster) || !has_quorum(&rest))
+		return format("Only %d of the other %d voters would be left.%s", rest.voters_up,
+					  rest.voters, contents(&missing));
+	return NULL;
+}
+
+static _Noreturn void
+fail_not_removable(const char *why)
+{
+	fail(EXIT_ERROR, format("%s  This node may have writes that no other node has.", why),
+		 "Run \"paxosctl doctor\".  To leave anyway, dump the database if you need those writes, "
+		 "and use --force.",
+		 "this node cannot remove itself from the cluster");
+}
+
+/* As in "restart", the second look follows the draining, so of two such commands at least one sees the other. */
 static void
 drain_step(const void *argument)
 {
+	const Cluster *cluster;
+	const char *why;
+
 	(void) drain_node(server.conn, options.drain_timeout);
+	cluster = survey_cluster();
+	why = own_member(cluster) != NULL ? why_not_removable(cluster, own_member(cluster)) : NULL;
+	if (why != NULL)
+	{
+		(void) undrain_node(server.conn);
+		fail_not_removable(why);
+	}
 }
 
 static void
@@ -40,27 +120,6 @@ static void
 leave_step(const void *argument)
 {
 	execute(server.conn, "SELECT %sleave_cluster(force => true)", function_prefix(server.conn));
-	(void) undrain_node(server.conn);
-}
-
-/* NULL if the cluster would go on without this member, and has its data. */
-static const char *
-why_not_removable(const Cluster *cluster, const Member *self)
-{
-	Cluster rest = {.voters = cluster->voters - self->voter,
-					.voters_up = cluster->voters_up - self->voter};
-	bool has_copy = false;
-
-	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
-		has_copy |= !m->self && m->voter && !m->witness && member_is_up(m);
-	if (!member_is_up(self))
-		return format("It is %s.", member_state(self));
-	if (!has_copy)
-		return "No other voter that has the tables can be reached.";
-	if (!has_quorum(cluster) || !has_quorum(&rest))
-		return format("Only %d of the other %d voters can be reached.", rest.voters_up,
-					  rest.voters);
-	return NULL;
 }
 
 static void
@@ -71,9 +130,7 @@ plan_leave(const char *state)
 	const char *why = self != NULL ? why_not_removable(cluster, self) : NULL;
 
 	if (why != NULL && !options.force)
-		fail(EXIT_ERROR, format("%s  Its tables may have writes that no other node has.", why),
-			 "Dump the database if you need them, then use --force.",
-			 "this node cannot remove itself from the cluster");
+		fail_not_removable(why);
 	if (self != NULL && why == NULL)
 	{
 		plan_add(drain_step, NULL, "drain the node, and give open transactions %ld seconds",
@@ -93,6 +150,9 @@ command_leave(void)
 	if (is_in_cluster(state) || equal(state, "forming"))
 		plan_leave(state);
 	plan_run();
+
+	/* Also if an interrupted run has done all the rest. */
+	(void) undrain_node(server.conn);
 	note("This server is in no cluster.  It can join one with \"paxosctl join\".");
 }
 
@@ -112,12 +172,31 @@ rejoin_step(const void *argument)
 				  "replace\" or \"paxosctl invite\" on a member, and run \"paxosctl join\".");
 }
 
+/* A node's own row in paxos.members does not show that it is joining, so the others are asked. */
+static bool
+gets_vote(void)
+{
+	const Cluster *cluster = survey_cluster();
+	const char *id = query_value(server.conn, "SELECT node_id FROM paxos.status", NO_PARAMETERS);
+
+	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
+	{
+		if (m->conn != NULL &&
+			PQntuples(try_query(m->conn,
+								"SELECT FROM paxos.members "
+								"WHERE node_id = $1 AND (voter OR role = 'joining')",
+								PARAMETERS(id))) > 0)
+			return true;
+	}
+	return false;
+}
+
 static void
 wait_step(const void *argument)
 {
-	wait_until_caught_up(
-		query_is_true(server.conn, "SELECT voter OR role = 'joining' FROM paxos.members WHERE self",
-					  NO_PARAMETERS));
+	wait_until_caught_up(false);
+	if (gets_vote())
+		wait_until_caught_up(true);
 }
 
 void

@@ -23,12 +23,34 @@
 
 static Preparation preparation;
 
+/* A backup's list of members is outdated if some have been replaced since. */
+static bool
+successor_can_write(const Member *member)
+{
+	const char *id = query_value(server.conn, "SELECT cluster_id FROM paxos.status", NO_PARAMETERS);
+
+	return equal(member->error, NOT_THIS_MEMBER) &&
+		   field_is_true(try_query(member->session,
+								   "SELECT can_write FROM paxos.status, paxos.health() "
+								   "WHERE cluster_id = $1",
+								   PARAMETERS(id)),
+						 0, "can_write");
+}
+
 static void
 check_majority_is_lost(const Cluster *cluster)
 {
+	const char *proof = NULL;
+
 	if (has_quorum(cluster) && cluster->n_members > 1)
-		fail(EXIT_ERROR,
-			 format("%d of %d voters can be reached.", cluster->voters_up, cluster->voters),
+		proof = format("%d of %d voters can be reached.", cluster->voters_up, cluster->voters);
+	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
+	{
+		if (proof == NULL && successor_can_write(m))
+			proof = format("Its member at %s accepts writes.", m->address_text);
+	}
+	if (proof != NULL)
+		fail(EXIT_ERROR, proof,
 			 "To add a restored or quarantined server to it, run \"paxosctl rejoin\".  To give the "
 			 "cluster up, stop its other servers first.",
 			 "the cluster has a quorum");

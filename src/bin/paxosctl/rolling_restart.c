@@ -25,22 +25,6 @@
 static const char **databases;
 static bool has_drained = false;
 
-/* NULL if the member's vote can be counted on. */
-static const char *
-why_no_vote(const Member *member)
-{
-	if (!member_is_up(member))
-		return member_state(member);
-	for (int i = 0; i < PQntuples(member->alarms); i++)
-	{
-		if (equal(field(member->alarms, i, "alarm"), "draining"))
-			return "draining";
-		if (equal(field(member->alarms, i, "alarm"), "log not written"))
-			return "unable to write its log";
-	}
-	return NULL;
-}
-
 static void
 check_majority_stays(const Cluster *cluster)
 {

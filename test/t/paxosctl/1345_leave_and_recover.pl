@@ -15,12 +15,31 @@ join_cluster($_, invite($n1)) for $n2, $n3;
 sub members { my ($n) = @_; return $n->sql_after_barrier('SELECT count(*) FILTER (WHERE voter) FROM paxos.members') }
 sub does_nothing { my ($n, @command) = @_; return unlike(ctl_ok($n, \@command, "@command is repeated")->{err}, qr/- (?:drop|make)/, 'and changes nothing') }
 
+my $data = $n2->datadir;
+$n2->stop;
+system('cp', '-a', $data, "$data.backup") == 0 or die "cannot copy $data\n";
+$n2->start;
+PaxosCluster::poll('all are up', sub { paxosctl($n1, ['status'])->{code} == 0 });
+
+ctl_ok($n3, ['drain'], 'a member is about to be stopped');
+ctl_fails($n1, [qw(leave --dry-run)], 1, qr/Only 1 of the other 2 voters.*"node3" is draining/s, 'it counts as down');
+ctl_ok($n3, ['undrain'], 'undrain');
+
 # ---- the leader, which holds the sequence, leaves ----
+ctl_ok($n1, [qw(transfer node1)], 'transfer');
 like(ctl_ok($n1, [qw(leave --dry-run)], 'a dry run')->{err}, qr/drain.*remove member.*drop the consensus tables/s, 'lists the steps');
 ctl_ok($n1, ['leave'], 'leave');
 is(members($n2) . $n2->sql('INSERT INTO t DEFAULT VALUES RETURNING id'), '22', 'two members are left, and no number is skipped');
 is($n1->sql(q{SELECT to_regclass('t') IS NULL, state, (SELECT count(*) FROM paxos.alarms) FROM paxos.status}), 't|no cluster|0', 'the server is free');
 does_nothing($n1, 'leave');
+
+# ---- the only other member lacks data ----
+ctl_ok($n2, [qw(transfer node2)], 'transfer');
+$n3->held_back(sub {
+	$n2->sql('UPDATE t SET id = id');
+	ctl_fails($n2, [qw(leave --dry-run)], 1, qr/No other voter has all of its data.*--force/s, 'a member that lags is no copy');
+	like(ctl_ok($n2, [qw(leave --dry-run --force)], '--force')->{err}, qr/remove member/, 'still removes the node first');
+});
 join_cluster($n1, invite($n2));
 
 # ---- a removed node rejoins ----
@@ -29,6 +48,19 @@ $n3->poll_sql('SELECT state FROM paxos.status', 'removed');
 is(ctl_ok($n3, [qw(rejoin --json)], 'rejoin')->{json}{name}, 'node3', 'under its name');
 is(members($n3) . $n3->sql('SELECT count(*) FROM t'), '32', 'with its vote and the data');
 does_nothing($n3, 'rejoin');
+
+# ---- a backup that knows the other two under their former ids ----
+sub swap_backup
+{
+	$n2->stop;
+	rename($data, "$data.other") && rename("$data.backup", $data) && rename("$data.other", "$data.backup") or die "rename: $!\n";
+	return $n2->start;
+}
+swap_backup();
+$_->poll_sql('SELECT can_write FROM paxos_health()', 't') for $n1, $n3;
+ctl_fails($n2, [qw(recover --accept-loss --dry-run)], 1, qr/the cluster has a quorum/, 'an old backup does not stop its cluster');
+swap_backup();
+PaxosCluster::poll('all are up', sub { paxosctl($n1, ['status'])->{code} == 0 });
 
 # ---- a majority is lost ----
 $n2->kill9;
@@ -50,5 +82,11 @@ $n1->poll_sql(q{SELECT count(*) FROM paxos.alarms WHERE alarm = 'superseded'}, 1
 ctl_fails($n1, ['rejoin'], 1, qr/superseded.*leave --force/s, 'it cannot rejoin');
 ctl_fails($n1, ['leave'], 1, qr/quarantined.*--force/s, 'and keeps its tables');
 ctl_ok($n1, [qw(leave --force)], 'until it is forced');
+
+# ---- leave was interrupted before its last statement ----
+ctl_fails($n3, ['drain'], 4, qr/no other member/, 'a node is drained');
+$n3->sql('SELECT paxos_leave_cluster(force => true)');
+does_nothing($n3, 'leave');
+is($n3->sql('SELECT paxos_undrain()'), 'f', 'but admits clients again');
 
 done_testing;

@@ -95,6 +95,6 @@ my $rejoin;
 PaxosCluster::poll('doctor sees the removal', sub { return ($rejoin) = paxosctl($n2, ['doctor'])->{out} =~ /run: (.*rejoin.*)/ });
 psql($n2, 'postgres', 'DROP DATABASE app (FORCE); CREATE DATABASE app OWNER owner');
 psql($n2, 'app', q{CREATE SCHEMA paxos; CREATE PROCEDURE paxos.rejoin() LANGUAGE sql AS ''}, %owner);
-like(run_printed($n2, $rejoin), qr/access method "paxos" does not exist/, 'a printed command needs the extension');
+like(run_printed($n2, $rejoin), qr/is not in a cluster/, 'a printed command needs the extension');
 
 done_testing;

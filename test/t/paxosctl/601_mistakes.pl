@@ -99,7 +99,7 @@ ctl_fails($n3, \@join, 7, qr/already been used/, 'the token stays used', input =
 $token = invite($n1);
 is(psql($n1, 'app', "SELECT count(*) FROM pg_roles WHERE rolname ~ 'invitation'"), 1, 'used and expired invitations are gone');
 ctl_ok($n3, [ @init, '--restart' ], 'init on a server that should join');
-my ($leave) = ctl_fails($n3, \@join, 1, qr/already in another cluster.*paxos[.]leave_cluster/s, 'join explains it', input => $token)->{err} =~ /run: (PGOPTIONS=.*)/;
+my ($leave) = ctl_fails($n3, \@join, 1, qr/already in another cluster.*paxosctl leave --force/s, 'join explains it', input => $token)->{err} =~ /run: (paxosctl .*)/;
 finish_program(start_program($n3, [ 'sh', '-c', $leave ], env => { PGHOST => '127.0.0.1' }));
 join_cluster($n3, $token, '--witness');
 is(PaxosCluster::poll('status', sub { paxosctl($n1, [qw(status --json)])->{json}{members}[2]{role} =~ /witness/ }), 1, 'the hint works, here for a witness');

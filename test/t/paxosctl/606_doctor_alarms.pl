@@ -11,7 +11,7 @@ $c->await_equal;
 
 $n2->conf('paxos.allow_fsync_off = off');
 $n2->restart;
-ctl_fails($n1, ['doctor'], 5, qr/^cluster: has no quorum.*^  fix: on node2, run: PGOPTIONS='[^']*' psql -p $n2->{port} .*fsync = on.*paxos[.]recover_from_majority_loss\(\)/ms, 'no quorum');
+ctl_fails($n1, ['doctor'], 5, qr/^cluster: has no quorum.*^  fix: on node2, run: PGOPTIONS='[^']*' psql -p $n2->{port} .*fsync = on.*run: paxosctl recover -p $n1->{port} /ms, 'no quorum');
 follow_doctor($n1, qr/^node2: has the alarm "fsync off"/, 'fsync off');
 $c->await_equal;
 
