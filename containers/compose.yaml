@@ -1,6 +1,6 @@
 # Three nodes on one machine (docs/containers.md).  In this directory:
 #
-#   openssl rand -hex 32 >cluster.secret; openssl rand -hex 16 >password.secret
+#   (umask 077; openssl rand -hex 32 >cluster.secret; openssl rand -hex 16 >password.secret)
 #   docker compose up --wait
 name: paxos
 

@@ -60,7 +60,7 @@ my %here = (
 	'pgbackrest --stanza=app' => "pgbackrest @options",
 	'pg_ctlcluster 15 main start' => "pg_ctl start -s -l '" . $db4->logfile . "' -o '-c config_file=$db4->{dir}/postgresql.conf'",
 	'--address db4.example.org' => "@here --name db4",
-	map { ("ssh $_->[0].example.org paxosctl join" => "paxosctl join @here --name $_->[0] -D '" . $_->[1]->datadir . "'") } [ db5 => $db5 ], [ db6 => $db6 ]);
+	map { ("ssh root\@$_->[0].example.org paxosctl join" => "paxosctl join @here --name $_->[0] -D '" . $_->[1]->datadir . "'") } [ db5 => $db5 ], [ db6 => $db6 ]);
 my $examples = join '|', map { quotemeta } keys %here;
 for my $command (@commands)
 {
