@@ -24,7 +24,7 @@
  * A node asks the others about a member that it cannot reach (proposer/member_version.c).  Nothing can be
  * inferred from the other members' versions: they may have been upgraded since the unheard one joined.
  *
- * Stateless: computed from the configuration that governs and from what is
+ * It is computed from the configuration that governs and from what is
  * remembered of members (acceptor/memory.c).  A crash changes nothing.
  *
  * PostgreSQL itself is upgraded member by member, too, and a newer one may write down what an
@@ -44,6 +44,7 @@
  */
 #include "postgres.h"
 
+#include "access/xact.h"
 #include "miscadmin.h"
 #include "storage/latch.h"
 
@@ -90,6 +91,13 @@ paxos_version_with(px_node node)
 	return Max(Min(paxos_protocol_max, paxos_peer_memory_version(node)), paxos_protocol_min);
 }
 
+/*
+ * The version that all members were heard to speak earlier in this transaction, or 0.  It may have built parts of a command
+ * that need it.  A member that is added meanwhile speaks it, too.
+ */
+static int spoken_by_all = 0;
+static TimestampTz spoken_in = 0;
+
 /* As paxos_version_in_use(); 'heard' false: it is so low because a member's version is not known. */
 static int
 in_use(bool *heard)
@@ -98,6 +106,8 @@ in_use(bool *heard)
 	px_node self;
 	int version = paxos_protocol_max;
 
+	if (!IsTransactionState() || spoken_in != GetCurrentTransactionStartTimestamp())
+		spoken_by_all = 0;
 	*heard = true;
 	paxos_require_started();
 	LWLockAcquire(paxos_identity_lock, LW_SHARED);
@@ -116,11 +126,15 @@ in_use(bool *heard)
 		if (config.members[i].node == self)
 			continue;
 		speaks = paxos_peer_memory_version(config.members[i].node);
+		if (speaks == 0)
+			speaks = spoken_by_all;
 		if (speaks >= version)
 			continue;
 		version = speaks;
 		*heard = speaks != 0;
 	}
+	spoken_by_all = version;
+	spoken_in = GetCurrentTransactionStartTimestamp();
 	return Max(version, paxos_protocol_min);
 }
 

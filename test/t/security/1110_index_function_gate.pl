@@ -8,6 +8,7 @@
 use strict;
 use warnings;
 use PaxosCluster;
+use PaxosExtensions 'keep_extensions_local';
 use PaxosSchema;
 use Test::More;
 
@@ -22,6 +23,7 @@ CREATE ROLE guest LOGIN;
 GRANT CREATE ON SCHEMA public TO guest;
 GRANT CREATE ON DATABASE postgres TO guest;
 SQL
+keep_extensions_local($c);    # so that one can have a local member
 my %sessions = map { $_ => $n1->session(user => $_) } qw(postgres guest);
 my $other = $n2->session;
 $_->query('SET client_min_messages = error') for values %sessions, $other;
