@@ -129,9 +129,10 @@ paxos_delegate_main(Datum arg)
 
 	SetCurrentStatementStartTimestamp();
 	StartTransactionCommand();
-	answer = !paxos_database_replicates_all_kinds() ? PAXOS_DELEGATED_NOT_REPLICATED
-			 : paxos_witness                        ? PAXOS_DELEGATED_WITNESS
-													: PAXOS_DELEGATED_DONE;
+	answer = !paxos_database_replicated()             ? PAXOS_DELEGATED_NOT_REPLICATED
+			 : !paxos_database_replicates_all_kinds() ? PAXOS_DELEGATED_OF_1_2
+			 : paxos_witness                          ? PAXOS_DELEGATED_WITNESS
+													  : PAXOS_DELEGATED_DONE;
 	if (answer == PAXOS_DELEGATED_DONE && request->texts[0] != '\0')
 	{
 		become_session(request);

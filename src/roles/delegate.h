@@ -11,8 +11,9 @@
 typedef enum PaxosDelegated
 {
 	PAXOS_DELEGATED_NO_WORKER,      /* none could be started, so nothing is known */
-	PAXOS_DELEGATED_NOT_REPLICATED, /* or by version 1.2; nothing has been executed */
-	PAXOS_DELEGATED_WITNESS,        /* it is replicated, but nothing can be executed here */
+	PAXOS_DELEGATED_NOT_REPLICATED, /* nothing has been executed */
+	PAXOS_DELEGATED_OF_1_2, /* version 1.2 has replicated it, under which such statements are local */
+	PAXOS_DELEGATED_WITNESS, /* it is replicated, but nothing can be executed here */
 	PAXOS_DELEGATED_DONE
 } PaxosDelegated;
 

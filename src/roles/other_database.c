@@ -116,6 +116,8 @@ obstacle(const PaxosUtility *u, const Found *found)
 
 	if (found->state == PAXOS_DELEGATED_WITNESS)
 		return "This server is a witness.";
+	if (found->state == PAXOS_DELEGATED_OF_1_2)
+		return "Version 1.2 has replicated the database, and paxos_replicate_database() has not been called again.";
 	if (found->n > 1)
 		return "This server has several replicated databases.";
 	if (IsInTransactionBlock(u->context == PROCESS_UTILITY_TOPLEVEL))
@@ -179,8 +181,8 @@ static void
 create_database(PaxosUtility *u)
 {
 	const char *name = pstrdup(((const CreatedbStmt *) u->pstmt->utilityStmt)->dbname);
-	bool warns = paxos_cluster_find(name) < 0 &&
-				 (paxos_database_replicates_all_kinds() || find_replicated().n > 0);
+	bool warns =
+		paxos_cluster_find(name) < 0 && (paxos_database_replicated() || find_replicated().n > 0);
 
 	paxos_utility_pass(u);
 	if (warns)

@@ -30,6 +30,8 @@ $_->poll_sql('SELECT protocol_version > 4 FROM paxos.status') for $c->nodes;
 
 my $names = q{SELECT string_agg(name, ' ' ORDER BY name) FROM names};
 is($n3->sql($names), 'metre', 'the upgrade changes nothing');
+like($n1->try('ALTER ROLE app CONNECTION LIMIT 9', database => 'template1')->{err}, qr/WARNING: .*on this node only.*Version 1\.2/s,
+	'... but a statement about roles from another database warns');
 $n1->poll_sql(q{SELECT count(*) FROM paxos.alarms WHERE alarm = 'extension tables differ' AND detail ~ 'unit'}, 1);
 
 my $dry_run = $n1->try('SELECT * FROM paxos_conversion_obstacles()');
