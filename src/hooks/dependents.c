@@ -24,6 +24,7 @@
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_depend.h"
 #include "catalog/pg_extension.h"
+#include "catalog/pg_inherits.h"
 #include "catalog/pg_largeobject.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_operator.h"
@@ -509,6 +510,21 @@ check_extension_member(Oid class_id, Oid object_id)
 		paxos_extension_check_not_named(extension);
 }
 
+/* The link would be on this node only, which could then neither send a snapshot nor apply all DDL on the foreign table. */
+static void
+check_inheritance(Oid relid)
+{
+	if (get_rel_relkind(relid) == RELKIND_FOREIGN_TABLE &&
+		paxos_object_id(RelationRelationId, relid) != 0)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("partitioning and inheritance are not supported for replicated foreign "
+						"table \"%s\"",
+						get_rel_name(relid)),
+				 errhint("Use a view with UNION ALL, or create the foreign table after SET "
+						 "paxos.ddl = tables.")));
+}
+
 /* PostgreSQL lets any role "give" a schema to its owner.  The caches do not see the current command's change yet. */
 static bool
 schema_has_changed(Oid schema)
@@ -595,6 +611,11 @@ paxos_dependents_access(ObjectAccessType access, Oid class_id, Oid object_id, in
 		return;
 	}
 
+	if (access == OAT_POST_ALTER && class_id == InheritsRelationId)
+	{
+		check_inheritance(object_id);
+		check_inheritance(((ObjectAccessPostAlter *) arg)->auxiliary_id);
+	}
 	if (paxos_local_statement || paxos_in_own_script())
 		return;
 

@@ -319,12 +319,16 @@ static const Kind kinds[] = {
 	 NULL,
 	 OPTIONS_PROPERTY("umoptions", "pg_user_mapping WHERE oid = $1")},
 
-	/* Foreign tables only.  A column is known by its number, because one statement can drop it and add another of its name. */
+	/*
+	 * Foreign tables only.  A column is known by its number, because one statement can drop it and add another of its name.
+	 * Column options that begin with pg_ are left out: the server sets them, and they differ between nodes.
+	 */
 	{RelationRelationId,
 	 "SELECT format('CREATE FOREIGN TABLE %s (%s) SERVER %s%s', $2,"
 	 " (SELECT string_agg(" COLUMN(OPTIONS("attfdwoptions")) ", ', ' ORDER BY attnum) FROM " COLUMNS "),"
 	 NAME_OF("pg_foreign_server", "ftserver") "," OPTIONS("ftoptions") ") FROM pg_foreign_table WHERE ftrelid = $1",
-	 "WITH c AS (SELECT a.*, typstorage, pg_get_expr(adbin, adrelid) AS value FROM " COLUMNS "),"
+	 "WITH c AS (SELECT a.*, typstorage, pg_get_expr(adbin, adrelid) AS value,"
+	 "  ARRAY(SELECT o FROM unnest(attoptions) o WHERE o !~ '^pg_') AS options FROM " COLUMNS "),"
 	 " k AS (SELECT oid, conname, pg_get_constraintdef(oid) AS definition FROM pg_constraint WHERE conrelid = $1 AND contype = 'c')"
 	 "SELECT setter, resetter, key || setter FROM ("
 	 " SELECT attnum, attnum::text, head || setter, head || resetter"
@@ -333,7 +337,7 @@ static const Kind kinds[] = {
 	 "   (" FLAG("SET NOT NULL", "attnotnull") ", 'DROP NOT NULL'),"
 	 "   ('SET STATISTICS ' || nullif(attstattarget, -1), 'SET STATISTICS -1'),"
 	 "   ('SET STORAGE ' || " STORAGE("nullif(attstorage, typstorage)") ", 'SET STORAGE ' || " STORAGE("typstorage") "),"
-	 "   ('SET (' || " EACH_OPTION("%I = %L", "attoptions") " || ')', 'RESET (' || " EACH_OPTION("%I", "attoptions") " || ')')"
+	 "   ('SET (' || " EACH_OPTION("%I = %L", "options") " || ')', 'RESET (' || " EACH_OPTION("%I", "options") " || ')')"
 	 "  ) v(setter, resetter)"
 	 " UNION ALL SELECT 10000 + pass, definition, setter, resetter FROM k, LATERAL (VALUES"
 	 "  (1, format('ALTER FOREIGN TABLE %s ADD CONSTRAINT %I %s', $2, conname, definition),"

@@ -29,6 +29,11 @@ ALTER FOREIGN TABLE converted DISABLE TRIGGER quiet;
 CREATE VIEW titles AS SELECT title FROM converted;
 GRANT USAGE ON FOREIGN SERVER remote TO app WITH GRANT OPTION;
 SQL
+
+# What each node has made for itself, as under version 1.2, is no obstacle.
+my $twins = 'CREATE FOREIGN DATA WRAPPER twin; CREATE SERVER twin FOREIGN DATA WRAPPER twin; CREATE FOREIGN TABLE twin (a int) SERVER twin';
+$_->sql($twins) for $c->nodes;
+$n1->sql($twins, database => 'plain');
 $n1->sql('SELECT paxos_replicate_database()');
 PaxosLikePlain::same_dumps($c, 'converted');
 is($c->same_everywhere(q{SELECT string_agg(title, ' ' ORDER BY title) FROM titles}, 'every node reads the table'), 'bolt nut', '... with its rows');
@@ -105,9 +110,12 @@ SQL
 $n1->sql('ALTER ROLE former NOSUPERUSER');
 PaxosLikePlain::same_dumps($c, 'after DDL');
 
+$n2->sql('CREATE TABLE whole (LIKE converted) PARTITION BY RANGE (id)');
 $n2->fails($_, '0A000', qr/not supported|cannot be replicated/, $_)
   for 'ALTER FOREIGN TABLE converted DROP title CASCADE', 'ALTER FOREIGN TABLE far.wide DISABLE TRIGGER same',
-  'CREATE FOREIGN TABLE heir () INHERITS (copied) SERVER toy', 'CREATE FOREIGN TABLE counted (id serial) SERVER toy';
+  'CREATE FOREIGN TABLE heir () INHERITS (copied) SERVER toy', 'CREATE FOREIGN TABLE counted (id serial) SERVER toy',
+  'CREATE TABLE heir () INHERITS (converted) USING heap', 'ALTER TABLE whole ATTACH PARTITION converted DEFAULT';
+$n2->sql('DROP TABLE whole');
 
 # Only those who can read pg_user_mapping find a password in the log.
 $n2->sql('GRANT pg_monitor TO nosy');
