@@ -36,6 +36,10 @@ CREATE FUNCTION note_maintenance() RETURNS event_trigger LANGUAGE plpgsql AS $$B
 CREATE EVENT TRIGGER maintenance ON ddl_command_end WHEN TAG IN ('CREATE TABLE') EXECUTE FUNCTION note_maintenance();
 SQL
 
+# It joins with the jobs, and does not run them either.
+$other = $c->add_newcomer('four', cut => -1);
+$leader = $c->await_leader;
+
 my $id = $other->sql(q{SET ROLE app; SELECT cron.schedule('mine', '0 0 1 1 *', 'SELECT')});
 $other->fails('SET ROLE app; SELECT cron.unschedule(1)', '42501', qr/permission denied for table job/, "a role cannot unschedule another's job");
 $other->fails(q{SET ROLE app; SELECT cron.unschedule('count')}, 'XX000', qr/could not find valid entry for job 'count'/, '... or find it by name');
