@@ -42,6 +42,7 @@
 #include "utils/syscache.h"
 
 #include "base/command_text.h"
+#include "base/error.h"
 #include "base/subtransaction.h"
 #include "ddl/apply/placeholder.h"
 #include "ddl/apply/statement.h"
@@ -205,7 +206,7 @@ static void
 look_up(void *arg)
 {
 	Lookup *lookup = arg;
-	Relation relation;
+	Relation relation = NULL; /* it is not set for a missing object */
 
 	lookup->object = get_object_address(lookup->stmt->objtype, lookup->stmt->object, &relation,
 										AccessShareLock, true);
@@ -286,8 +287,9 @@ set_acl(const ObjectAddress *member, const List *targets)
 	}
 }
 
+/* '*stranger' is set to the owner of a local object that was no member until now, or else to InvalidOid. */
 static ObjectAddress
-set_membership(AlterExtensionContentsStmt *stmt, const char *sql)
+set_membership(AlterExtensionContentsStmt *stmt, const char *sql, Oid *stranger)
 {
 	Lookup lookup = {stmt};
 	bool is_member;
@@ -297,16 +299,35 @@ set_membership(AlterExtensionContentsStmt *stmt, const char *sql)
 				getExtensionOfObject(lookup.object.classId, lookup.object.objectId) ==
 					get_extension_oid(stmt->extname, false);
 
+	*stranger = InvalidOid;
+	if (OidIsValid(lookup.object.objectId) && !is_member &&
+		paxos_object_place(&lookup.object, &(int64){0}) == PAXOS_PLACE_LOCAL)
+		*stranger = paxos_object_owner(&lookup.object);
+
 	/* For a missing object, PostgreSQL has the words. */
 	if (is_member != (stmt->action > 0))
 		paxos_ddl_run_statement((Node *) stmt, sql);
 	return lookup.object;
 }
 
+/* The owner of a member can rename it on one node, to what is the name of another role's object here. */
+static void
+check_owner_kept(const ObjectAddress *member, Oid stranger)
+{
+	if (OidIsValid(stranger) && paxos_object_owner(member) != stranger)
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("local %s has the name of an extension's member, but belongs to another role",
+					getObjectDescription(member, false)),
+			 errhint("Rename or drop it.")));
+}
+
 void
 paxos_member_apply(const char *states, bool definitions)
 {
 	ObjectAddress member = InvalidObjectAddress;
+	Oid stranger = InvalidOid;
 	Oid user;
 	int security;
 	ListCell *lc;
@@ -319,15 +340,18 @@ paxos_member_apply(const char *states, bool definitions)
 		Node *stmt = lfirst_node(RawStmt, lc)->stmt;
 
 		if (IsA(stmt, AlterExtensionContentsStmt))
-			member = set_membership((AlterExtensionContentsStmt *) stmt, states);
+			member = set_membership((AlterExtensionContentsStmt *) stmt, states, &stranger);
 		else if (IsA(stmt, SelectStmt))
 			set_acl(&member, ((SelectStmt *) stmt)->targetList);
 		else if (definitions || !IsA(stmt, CreateFunctionStmt))
 			paxos_ddl_run_statement(stmt, states);
 
-		/* Every full state has a comment, and its ACLs follow that. */
+		/* Every full state has a comment, which follows its owner, and precedes its ACLs. */
 		if (IsA(stmt, CommentStmt))
+		{
+			check_owner_kept(&member, stranger);
 			paxos_acl_reset(&member);
+		}
 	}
 	SetUserIdAndSecContext(user, security);
 }

@@ -242,6 +242,7 @@ create_missing(const Restoring *r)
 	{
 		paxos_ddl_only_create(definition);
 		paxos_ddl_run_statement(definition, r->state);
+		paxos_ddl_run_statement(linitial_node(RawStmt, statements)->stmt, r->state); /* ADD */
 		return true;
 	}
 	ereport(WARNING, (errmsg("paxos learner: a member of extension \"%s\" is missing on this node",

@@ -33,7 +33,9 @@
 #include "base/utility.h"
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/object_name.h"
+#include "ddl/catalog/object_use.h"
 #include "ddl/origin/object_statement.h"
+#include "extensions/record.h"
 #include "hooks/unreplicated.h"
 #include "tables/table.h"
 
@@ -124,10 +126,62 @@ changes_installed_object(Node *stmt)
 	ObjectAddress object;
 	ObjectType type;
 	Node *name;
+	bool replaces = IsA(stmt, DefineStmt) && ((DefineStmt *) stmt)->replace;
 
-	return paxos_object_changed_by(stmt, &type, &name) && paxos_object_find(type, name, &object) &&
+	return (replaces ? paxos_object_made_by(stmt, &type, &name)
+					 : paxos_object_changed_by(stmt, &type, &name)) &&
+		   paxos_object_find(type, name, &object) &&
 		   (object.objectId < FirstNormalObjectId ||
 			OidIsValid(getExtensionOfObject(object.classId, object.objectId)));
+}
+
+/* NULL if it is about none, or about several. */
+static RangeVar *
+relation_changed_by(Node *stmt)
+{
+	List *names;
+
+	switch (nodeTag(stmt))
+	{
+		case T_AlterTableStmt:
+			return ((AlterTableStmt *) stmt)->relation;
+		case T_AlterSeqStmt:
+			return ((AlterSeqStmt *) stmt)->sequence;
+		case T_AlterObjectSchemaStmt:
+			return ((AlterObjectSchemaStmt *) stmt)->relation;
+		case T_RenameStmt:
+			return ((RenameStmt *) stmt)->relation;
+		case T_ViewStmt:
+			return ((ViewStmt *) stmt)->replace ? ((ViewStmt *) stmt)->view : NULL;
+		case T_IndexStmt:
+			return ((IndexStmt *) stmt)->relation;
+		case T_CommentStmt:
+			if (((CommentStmt *) stmt)->objtype != OBJECT_COLUMN)
+				return NULL;
+			names = list_copy(castNode(List, ((CommentStmt *) stmt)->object));
+			names = list_truncate(names, list_length(names) - 1);
+			return names != NIL ? makeRangeVarFromNameList(names) : NULL;
+		default:
+			return paxos_object_created_on(stmt);
+	}
+}
+
+/* A view, composite type or local table of a replicated extension. */
+static bool
+changes_member_relation(Node *stmt)
+{
+	RangeVar *name = relation_changed_by(stmt);
+	ObjectAddress member = {RelationRelationId, InvalidOid, 0};
+	int64 id;
+
+	if (name != NULL)
+		member.objectId = RangeVarGetRelid(name, NoLock, true);
+	if (!OidIsValid(member.objectId))
+		return false;
+	if (get_rel_relkind(member.objectId) == RELKIND_COMPOSITE_TYPE)
+		ObjectAddressSet(member, TypeRelationId, get_rel_type_id(member.objectId));
+	return OidIsValid(paxos_replicated_extension_of(&member)) &&
+		   paxos_object_place(&member, &id) == PAXOS_PLACE_LOCAL;
 }
 
 static bool
@@ -187,6 +241,7 @@ paxos_unreplicated_check(Node *stmt)
 	if (IsA(stmt, DefineStmt) && ((DefineStmt *) stmt)->kind == OBJECT_TYPE)
 		reject("creating a base type", NEEDS_LIBRARY);
 	return changes_extension(stmt) || changes_installed_object(stmt) ||
+		   changes_member_relation(stmt) ||
 		   (IsA(stmt, GrantStmt) && changes_lasting_privileges((GrantStmt *) stmt));
 }
 

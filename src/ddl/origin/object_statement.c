@@ -50,6 +50,7 @@
 #include "ddl/origin/split_table.h"
 #include "ddl/origin/statement.h"
 #include "ddl/trial/trial.h"
+#include "extensions/record.h"
 #include "replicated/database.h"
 #include "sequences/ordered_catalog.h"
 #include "sequences/owned_catalog.h"
@@ -121,6 +122,16 @@ check_drop_type(ObjectType type, const List *objects)
 							errmsg("\"%s\" is an aggregate function", get_func_name(oid)),
 							errhint("Use DROP AGGREGATE to drop aggregate functions.")));
 	}
+}
+
+/* It must not become replicated by itself: a node that joins would get it both from the snapshot and from the script. */
+static bool
+is_made_by_script(ObjectType type, Node *name)
+{
+	ObjectAddress object;
+
+	return paxos_object_find(type, name, &object) && !is_shared(&object) &&
+		   OidIsValid(paxos_replicated_extension_of(&object));
 }
 
 /* A view, sequence or foreign table. */
@@ -377,6 +388,8 @@ view_is_shared(PaxosUtility *u, ViewStmt *stmt, Node *name)
 	name = paxos_object_rename(OBJECT_VIEW, name, RangeVarGetCreationNamespace(stmt->view), NULL);
 	if (stmt->replace && find_shared(OBJECT_VIEW, name, &existing))
 		return true;
+	if (stmt->replace && is_made_by_script(OBJECT_VIEW, name))
+		return false;
 	if (r.everywhere && r.local)
 		return false;
 
@@ -632,7 +645,8 @@ creates(PaxosUtility *u, bool *done)
 			return true;
 		}
 		if (s->if_not_exists &&
-			find_shared(OBJECT_SCHEMA, (Node *) makeString(s->schemaname), &object))
+			(find_shared(OBJECT_SCHEMA, (Node *) makeString(s->schemaname), &object) ||
+			 is_made_by_script(OBJECT_SCHEMA, (Node *) makeString(s->schemaname))))
 			return false; /* says NOTICE and does nothing */
 		if (s->if_not_exists &&
 			paxos_object_find(OBJECT_SCHEMA, (Node *) makeString(s->schemaname), &object) &&
@@ -664,6 +678,8 @@ creates(PaxosUtility *u, bool *done)
 		*done = paxos_object_change(u, &object);
 		return true;
 	}
+	if (replace && is_made_by_script(type, name))
+		return false;
 	if (on != NULL)
 		relation = RangeVarGetRelid(on, NoLock, true);
 	if (on != NULL ? !is_on_shared_relation(stmt, relation) : !is_to_be_shared(stmt, type))

@@ -32,6 +32,10 @@ my $functions = <<'SQL';
 CREATE FUNCTION is_short(t text) RETURNS boolean LANGUAGE plpgsql IMMUTABLE AS 'BEGIN RETURN length(t) < 20; END';
 CREATE FUNCTION shout(t text) RETURNS text LANGUAGE plpgsql STABLE AS 'BEGIN RETURN upper(t); END';
 CREATE FUNCTION spare() RETURNS int LANGUAGE sql AS 'SELECT 1';
+CREATE FUNCTION yours() RETURNS int LANGUAGE sql AS 'SELECT 1';
+CREATE VIEW answer AS SELECT 1 AS v;
+CREATE AGGREGATE total(int) (SFUNC = int4pl, STYPE = int);
+CREATE SCHEMA workshop;
 SQL
 my %files = (
 	'kit.control' => "default_version = '1'\nschema = kit\nrequires = 'citext'\n",
@@ -106,6 +110,24 @@ $n1->fails('ALTER FUNCTION shout OWNER TO app', '2BP01', qr/must belong to a sup
 $n1->fails('ALTER FUNCTION first_kind SECURITY DEFINER', '42501', qr/must be owner/, 'only the owner changes a member', user => 'app');
 $n1->fails('DROP TABLE also', '2BP01', qr/extension kit requires it/, 'a member is not dropped by itself');
 $n1->fails('ALTER TABLE kind RENAME name TO title', '0A000', qr/extension's .* depends on it/, "the script's columns keep their names");
+like($n1->try("BEGIN; $_; ROLLBACK")->{err}, qr/WARNING: .*on this node only/, "$_ warns")
+  for 'ALTER VIEW kinds SET (security_barrier)', 'ALTER VIEW kinds RENAME TO sorts', q{COMMENT ON COLUMN kinds.id IS 'key'};
+
+# These would make a member a replicated object, which a newcomer could not create beside the script's.
+like($n1->try($_)->{err}, qr/WARNING: .*on this node only/, "$_ warns")
+  for 'CREATE OR REPLACE VIEW kit.answer AS SELECT 1 AS v', 'CREATE OR REPLACE AGGREGATE kit.total(int) (SFUNC = int4pl, STYPE = int)';
+quietly($n1, 'CREATE SCHEMA IF NOT EXISTS workshop');
+is($n2->sql(q{SELECT count(*) FROM paxos.objects WHERE identity ~ 'answer|total|workshop'}), 0, "members stay the script's");
+
+# The state of a member finds it by its name.
+$n2->sql('ALTER FUNCTION yours OWNER TO app; GRANT CREATE ON SCHEMA kit TO app');
+$n3->sql('SET paxos.ddl = tables; CREATE FUNCTION kit.theirs() RETURNS int RETURN 2');
+$n1->sql('ALTER FUNCTION yours RENAME TO theirs', user => 'app');
+$n1->fails(q{COMMENT ON FUNCTION theirs IS 'mine'}, '55000', qr/does not exist.*belongs to another role/s,
+	"a renamed member is missing on one node, and does not take over another's local object on the next", user => 'app');
+$n1->sql('ALTER FUNCTION theirs RENAME TO yours', user => 'app');
+$n3->sql('DROP FUNCTION theirs');
+$n2->sql('ALTER FUNCTION yours OWNER TO CURRENT_USER');
 my $members = q{SELECT pg_describe_object(classid, objid, 0), provolatile, proacl, prosrc, obj_description(p.oid), relowner::regrole,}
   . q{ coalesce(relacl, acldefault('r', relowner))}
   . q{ FROM pg_depend LEFT JOIN pg_proc p ON p.oid = objid LEFT JOIN pg_class c ON c.oid = objid}
