@@ -139,6 +139,27 @@ paxos_has_extensions_to_convert(void)
 	return paxos_database_can_replicate_all_kinds() && local_extensions() != NIL;
 }
 
+/* CREATE OR REPLACE or IF NOT EXISTS can have made a member replicated.  A node that joins could then not run the script. */
+static bool
+warns_of_replicated_member(Oid extension)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_extension_members(extension))
+	{
+		const ObjectAddress *member = lfirst(lc);
+
+		if (paxos_object_id(member->classId, member->objectId) == 0)
+			continue;
+		ereport(
+			WARNING,
+			(errmsg("extension \"%s\" and its tables stay local", get_extension_name(extension)),
+			 errdetail("Its %s is replicated by itself.", getObjectDescription(member, false))));
+		return true;
+	}
+	return false;
+}
+
 List *
 paxos_extensions_to_convert(void)
 {
@@ -153,6 +174,8 @@ paxos_extensions_to_convert(void)
 		ListCell *lt;
 
 		LockDatabaseObject(ExtensionRelationId, extension, 0, AccessShareLock);
+		if (warns_of_replicated_member(extension))
+			continue;
 		PAXOS_TRIAL(); /* for the locks */
 		{
 			foreach (lt, paxos_extension_tables(extension))

@@ -14,11 +14,13 @@ INSERT INTO unit (name) VALUES ('metre');
 SELECT pg_extension_config_dump('unit', '');
 CREATE VIEW units AS SELECT name FROM unit;
 SQL
+install_files($_, 'shed.control' => "default_version = '1'\n", 'shed--1.sql' => 'CREATE SCHEMA shed') for $old, $new;
 my $c = PaxosCluster->new(nodes => 3, builds => [ ($old) x 3 ]);
 my ($n1, $n2, $n3) = $c->nodes;
 $n1->sql($_) for 'SELECT paxos_replicate_database()', 'CREATE EXTENSION kit', 'CREATE VIEW names AS TABLE units', 'CREATE ROLE app';
 $n1->sql(q{INSERT INTO unit (name) VALUES ('inch'); CREATE TABLE mine (id int) USING heap; GRANT SELECT ON units TO app});
 $n2->sql(q{INSERT INTO unit (name) VALUES ('foot')});
+$n1->sql($_) for 'CREATE EXTENSION shed', 'CREATE SCHEMA IF NOT EXISTS shed';
 $c->await_equal;
 for my $node ($c->nodes)
 {
@@ -38,6 +40,7 @@ my $dry_run = $n1->try('SELECT * FROM paxos_conversion_obstacles()');
 is($dry_run->{out}, '', 'nothing is in the way');
 is(join(', ', $dry_run->{err} =~ /NOTICE:.*?(\w+ \w+) would be converted/g), 'extension kit, sequence unit_id_seq, table unit',
 	'the dry run lists what would be converted');
+like($dry_run->{err}, qr/WARNING: .*extension "shed" and its tables stay local/, '... which is not an extension with a replicated member');
 
 $n1->sql('SELECT paxos_replicate_database()');
 is($n3->sql(q{INSERT INTO unit (name) VALUES ('yard') RETURNING id}), 3, 'the sequence goes on');
