@@ -42,7 +42,7 @@ $n2->fails('SELECT * FROM no_such_table', '42P01', qr/does not exist/, 'and know
 # ---- a node without a majority ----
 my $earlier = $n2->session;
 $c->cut([2], [ 1, 3 ]);
-is(chosen($n2, $n1), 1, 'a node without a majority is passed over');
+ok(PaxosCluster::poll('its read lease ends', sub { chosen($n2, $n1) == 1 }), 'a node without a majority is passed over');
 my $later = $n2->session;
 is($later->query('SHOW transaction_read_only'), 'on', 'it shows that it is read-only');
 
