@@ -141,9 +141,8 @@ replicate_roles(void)
 }
 
 static void
-set_replicated(bool replicated)
+set_replicated(bool replicated, PaxosCommand command)
 {
-	PaxosCommand command = paxos_database_command(replicated);
 	PaxosCommandResult result;
 	px_slot slot = paxos_submit_command(&command, &result);
 	ListCell *lc;
@@ -172,11 +171,11 @@ await_open_transactions(void)
 }
 
 static void
-replicate_new_objects(void)
+replicate_new_objects(PaxosCommand command)
 {
 	int64 local_tables = count_local_tables();
 
-	set_replicated(true);
+	set_replicated(true, command);
 	await_open_transactions();
 	if (local_tables > 0)
 		ereport(NOTICE,
@@ -207,12 +206,12 @@ paxos_replicate_database(PG_FUNCTION_ARGS)
 	if (!paxos_database_replicated() && !paxos_has_extensions_to_convert() &&
 		paxos_conversion_lock_empty())
 	{
-		set_replicated(true);
+		set_replicated(true, paxos_database_command(true));
 		paxos_conversion_unlock_empty(); /* open transactions may be waiting for it */
 		await_open_transactions();
 	}
 	else if (!paxos_convert_database())
-		replicate_new_objects();
+		replicate_new_objects(paxos_database_command(true));
 	paxos_large_objects_convert();
 	PG_RETURN_VOID();
 }
@@ -223,7 +222,7 @@ paxos_replicate_new_objects(PG_FUNCTION_ARGS)
 {
 	begin_call("paxos_replicate_new_objects()");
 	ask_for_own_tables();
-	replicate_new_objects();
+	replicate_new_objects(paxos_database_command_for_new_objects());
 	PG_RETURN_VOID();
 }
 
@@ -242,7 +241,7 @@ Datum
 paxos_unreplicate_database(PG_FUNCTION_ARGS)
 {
 	begin_call("paxos_unreplicate_database()");
-	set_replicated(false);
+	set_replicated(false, paxos_database_command(false));
 	PG_RETURN_VOID();
 }
 

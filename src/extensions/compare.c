@@ -77,7 +77,10 @@ paxos_sql_compare_extension_tables(PG_FUNCTION_ARGS)
 	ListCell *lc;
 
 	(void) paxos_peer_check(fcinfo, NULL);
-	if (PG_ARGISNULL(3) || paxos_witness || paxos_database_replicates_all_kinds())
+	if (PG_ARGISNULL(3))
+		ereport(ERROR,
+				(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("digests must not be null")));
+	if (paxos_witness || paxos_database_replicates_all_kinds())
 		PG_RETURN_NULL();
 	digests = text_to_cstring(PG_GETARG_TEXT_PP(3));
 	initStringInfo(&differing);

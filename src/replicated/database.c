@@ -140,6 +140,16 @@ paxos_database_command(bool replicated)
 									.owner = ""}};
 }
 
+PaxosCommand
+paxos_database_command_for_new_objects(void)
+{
+	PaxosCommand command = paxos_database_command(true);
+
+	if (paxos_database_replicated())
+		command.u.ddl.sql = TURN_ON;
+	return command;
+}
+
 void
 paxos_database_clear(void)
 {

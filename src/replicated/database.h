@@ -33,6 +33,9 @@ extern bool paxos_database_replicated_in(Snapshot snapshot);
 /* The command that turns it on or off. */
 extern PaxosCommand paxos_database_command(bool replicated);
 
+/* The same, but it leaves a database that 1.2 has replicated as it is. */
+extern PaxosCommand paxos_database_command_for_new_objects(void);
+
 /* Apply that command at its slot. */
 extern void paxos_database_apply(const PaxosDdlOp *op, px_slot slot);
 

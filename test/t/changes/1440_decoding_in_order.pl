@@ -3,6 +3,7 @@
 use strict;
 use warnings;
 use PaxosCluster;
+use PaxosExtensions 'same_dumps';
 use Test::More;
 
 my $c = PaxosCluster->new(nodes => 3, conf => 'autovacuum = off');
@@ -189,4 +190,5 @@ is($n3->sql(q{SELECT string_agg(slot_name, ' ' ORDER BY slot_name) FROM pg_repli
 $n3->fails(q{SELECT pg_logical_slot_get_changes('postgres', NULL, NULL)}, '55000', qr/can(not| no longer) .*replication slot/, 'its consumer is told');
 $n3->sql(q{SELECT pg_drop_replication_slot('postgres'); SELECT FROM pg_create_logical_replication_slot('postgres', 'test_decoding')});
 decodes_alike('a new slot', q{BEGIN; INSERT INTO outbox VALUES (1, 'again'); DELETE FROM outbox; COMMIT});
+same_dumps($c, 'at the end');
 done_testing();

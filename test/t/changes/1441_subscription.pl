@@ -3,6 +3,7 @@
 use strict;
 use warnings;
 use PaxosCluster;
+use PaxosExtensions 'same_dumps';
 use Test::More;
 
 my $old = PaxosCluster->new(nodes => 1, extension => 0, conf => "wal_level = logical\nshared_preload_libraries = ''")->node(1);
@@ -162,6 +163,8 @@ arrives('and is not skipped by disable_on_error', 'event', 'own');
 
 is($c->same_everywhere('SELECT count(*) FILTER (WHERE table_id = 0), count(*) FILTER (WHERE table_id IN (SELECT table_id FROM paxos.tables)) FROM paxos.logical_progress',
 		'all nodes have the progress'), '1|0', '... without the copies that have ended');
+
+same_dumps($c, 'apart from the subscription');
 
 $n2->sql('SELECT paxos_remove_member(1)');
 $n1->poll_sql('SELECT state FROM paxos.status', 'removed');

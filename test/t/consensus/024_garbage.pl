@@ -76,6 +76,7 @@ my %known = (
 	create_extension => { good => [ @head, "'plpgsql'", 'NULL', 'NULL', "'public'", "'node'", 'false' ], any => [qw(name of_version schema path owner cascade)] },
 	check_conversion => { good => [ @head, "'{}'" ], any => [qw(objects)] },
 	compare_extension_tables => { good => [ @head, "''" ], any => [qw(digests)] },
+	check_storage => { good => [ @head, 1, 1, 'false' ], any => [qw(table_id heapallindexed)], fails => '00000|22003|22004|22023|55000|0A000' },
 	check_roles => { good => [ @head, "'{node}'" ], any => [qw(roles)] },
 	greet => { good => [ @head, $incarnation, $instance, 0, 0, 0, $node, $version ],
 		lie => [qw(speaks incarnation instance remembered_incarnation remembered_promised remembered_accepted)] },
@@ -110,6 +111,7 @@ my %known = (
 	kv_number => { good => [ "'a'", "'(0,1)'", 3 ], any => [qw(key place)], fails => '00000|22023|42501' },
 	subscription_owner => { good => [ "'a'" ], any => [qw(name)], fails => '00000|42501' },
 	own_position => { good => [ 1 ], fails => '00000' },
+	emit_message => { good => [ 'false', "'x'", "''", 'false' ], any => [qw(transactional prefix message flush)], fails => '00000' },
 	pg_notify => { good => [ "'x'", "''" ], fails => '00000|22023' },
 	map({ $_ => { good => [ 1, 0 ], any => [qw(key called)], fails => '00000|22023' } } qw(advisory_lock advisory_try)),
 	map({ $_ => { good => [ 1, 1, 0 ], any => [qw(key1 key2 called)], fails => '00000|22023' } } qw(advisory_lock_pair advisory_try_pair)),
@@ -124,14 +126,14 @@ my %known = (
 
 # name, kind, strict, then each input argument as name:type (not those a procedure answers with)
 my @found = split /\n/, $n->sql(<<'SQL');
-SELECT p.proname, p.prokind, p.proisstrict,
+SELECT DISTINCT ON (1) p.proname, p.prokind, p.proisstrict,
 	(SELECT string_agg(coalesce(p.proargnames[i], '') || ':' || format_type(t, NULL), ',' ORDER BY i)
 	 FROM unnest(coalesce(p.proallargtypes, p.proargtypes::oid[])) WITH ORDINALITY a(t, i)
 	 WHERE coalesce(p.proargmodes[i], 'i') = 'i'),
 	(SELECT count(*) FROM unnest(p.proargmodes) m WHERE m = 'b')
 FROM pg_proc p
 WHERE p.pronamespace = 'paxos'::regnamespace AND has_function_privilege('paxos_peer', p.oid, 'EXECUTE')
-ORDER BY 1
+ORDER BY 1, p.oid
 SQL
 my %call;
 for (@found)

@@ -36,6 +36,7 @@ like($n1->try('ALTER ROLE app CONNECTION LIMIT 9', database => 'template1')->{er
 	'... but a statement about roles from another database warns');
 $n1->poll_sql(q{SELECT count(*) FROM paxos.alarms WHERE alarm = 'extension tables differ' AND detail ~ 'unit'}, 1);
 
+$n1->sql('SELECT paxos_replicate_new_objects()');    # which must not keep the extension from being converted
 my $dry_run = $n1->try('SELECT * FROM paxos_conversion_obstacles()');
 is($dry_run->{out}, '', 'nothing is in the way');
 is(join(', ', $dry_run->{err} =~ /NOTICE:.*?(\w+ \w+) would be converted/g), 'extension kit, sequence unit_id_seq, table unit',
