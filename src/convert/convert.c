@@ -242,7 +242,7 @@ notice_objects(const List *objects)
 {
 	ListCell *lc;
 
-	foreach (lc, paxos_database_replicated() ? objects : NIL)
+	foreach (lc, paxos_database_lacks_kinds() ? objects : NIL)
 		ereport(NOTICE,
 				(errmsg("%s would be converted",
 						getObjectDescription(&((PaxosConverted *) lfirst(lc))->address, false))));

@@ -158,7 +158,7 @@ paxos_objects_to_convert(void)
 	List *objects = paxos_local_objects();
 	ListCell *lc;
 
-	foreach (lc, paxos_database_replicated() ? objects : NIL)
+	foreach (lc, paxos_database_lacks_kinds() ? objects : NIL)
 	{
 		if (!paxos_object_is_recent(&((PaxosConverted *) lfirst(lc))->address))
 			objects = foreach_delete_current (objects, lc);

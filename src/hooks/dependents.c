@@ -415,8 +415,8 @@ check_publication(const ObjectAddress *publication)
 {
 	ListCell *lc;
 
-	foreach (lc, paxos_object_uses(paxos_object_parts(publication)))
-		check_object(((PaxosUse *) lfirst(lc))->user);
+	foreach (lc, paxos_object_parts(publication))
+		check_object(*(ObjectAddress *) lfirst(lc));
 }
 
 /* For a table that is being converted.  The entries of publications are obstacles by themselves (convert/inventory.c). */

@@ -111,6 +111,12 @@ paxos_database_can_replicate_all_kinds(void)
 }
 
 bool
+paxos_database_lacks_kinds(void)
+{
+	return current_rows() == 1 && paxos_database_can_replicate_all_kinds();
+}
+
+bool
 paxos_database_replicated_in(Snapshot snapshot)
 {
 	return count_rows(paxos_database_table(), snapshot) > 0;
