@@ -11,6 +11,7 @@ $n->sql(<<"SQL") for qw(first second);
 CREATE FUNCTION $_() RETURNS event_trigger LANGUAGE plpgsql SET paxos.advisory_locks = local
 AS \$\$BEGIN PERFORM pg_advisory_xact_lock(1); RAISE INFO '$_ runs as %', current_user; END\$\$;
 CREATE EVENT TRIGGER $_ ON ddl_command_start WHEN TAG IN ('ALTER DEFAULT PRIVILEGES') EXECUTE FUNCTION $_();
+ALTER EVENT TRIGGER $_ ENABLE ALWAYS;
 SQL
 my $holder = $n->session;
 my $guest = $n->session(user => 'guest');
