@@ -69,9 +69,8 @@ paxos_touched_require_order(const PaxosCommand *command)
 			require_order_of_set(&command->u.set);
 			break;
 		case PAXOS_COMMAND_ANALYZE:
+		case PAXOS_COMMAND_PART: /* kept until its set comes, which names its tables */
 			break;
-		case PAXOS_COMMAND_PART:
-			break; /* kept until its set comes, which names its tables */
 	}
 }
 
