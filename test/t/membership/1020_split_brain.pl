@@ -44,7 +44,7 @@ is($n2->sql('SET paxos.read_consistency = local; TABLE seat'), '1|eve', 'its row
 $n2->fails('SELECT paxos_trust_node(true)', '55000', qr/cannot be overridden/, 'it cannot be trusted');
 $n2->fails('CALL paxos_rejoin()', '55000', qr/superseded/, 'nor rejoin');
 ctl_fails($n2, ['status'], 5, qr/0 of 4 voters up.*superseded/, 'status does not count the recovered node');
-my $advice = ctl_fails($n2, ['doctor'], 5, qr/superseded.*leave_cluster/s, 'doctor advises to leave');
+my $advice = ctl_fails($n2, ['doctor'], 5, qr/superseded.*paxosctl leave --force/s, 'doctor advises to leave');
 unlike($advice->{out}, qr/start|recover_from/, 'and not to revive the old cluster');
 
 # ---- it tells the others, even after a crash ----
