@@ -337,7 +337,7 @@ try_on_copy(Becoming *b, const char *definition, List *rest)
 		CommandCounterIncrement();
 		paxos_callees_check(copy, paxos_callees_of(b->relid));
 		paxos_give_back(before);
-		paxos_ddl_check_dependencies(&b->op, copy, InvalidOid);
+		paxos_ddl_check_dependencies(&b->op, copy, NIL);
 		paxos_code_check_conversion(copy);
 		paxos_code_try_rows(copy, b->relid);
 		paxos_converted_check_values(b->relid);
@@ -364,7 +364,7 @@ check_definition(Becoming *b, const char *definition, List *rest)
 		MemoryContextSwitchTo(caller);
 		error = CopyErrorData();
 		FlushErrorState(); /* the trial has been rolled back */
-		paxos_ddl_check_dependencies(&b->op, b->relid, InvalidOid);
+		paxos_ddl_check_dependencies(&b->op, b->relid, NIL);
 		ReThrowError(error);
 	}
 	PG_END_TRY();

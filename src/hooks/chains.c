@@ -75,6 +75,8 @@
 #include "writeset/on_commit.h"
 #include "writeset/repeat.h"
 #include "writeset/restart.h"
+#include "ddl/trial/effect.h"
+#include "row_locks/access_method.h"
 
 static struct
 {
@@ -216,7 +218,8 @@ finish(QueryDesc *query)
 static bool
 check_permissions(PAXOS_PERMISSIONS_ARGUMENTS)
 {
-	if (!paxos_own_reads_permitted(permissions, report))
+	/* Without an error, this asks whether a foreign key may be validated by a query.  That would see the rows. */
+	if ((!report && paxos_rows_are_hidden) || !paxos_own_reads_permitted(permissions, report))
 		return false;
 	paxos_own_check_inserts(permissions);
 	return previous.check_permissions == NULL ||
@@ -318,16 +321,12 @@ static PaxosAccessHandler *const access_chain[] = {
 
 /* Then these, if an object is created, altered or dropped. */
 static PaxosAccessHandler *const change_chain[] = {
-	paxos_own_access_check_trigger,
-	paxos_explicit_operators_access,
-	paxos_journal_drop_access,
-	paxos_cascade_access,
-	paxos_subject_access,
-	paxos_reindex_access,
-	paxos_subscribed_access,
+	paxos_own_access_check_trigger, paxos_explicit_operators_access,
+	paxos_journal_drop_access,      paxos_cascade_access,
+	paxos_subject_access,           paxos_effect_access,
+	paxos_reindex_access,           paxos_subscribed_access,
 	paxos_index_builder_access, /* from here on, a handler can make the new object visible */
-	paxos_index_build_access,
-	paxos_derived_key_access,
+	paxos_index_build_access,       paxos_derived_key_access,
 };
 
 static void

@@ -72,7 +72,6 @@
 #include "ddl/origin/object_statement.h"
 #include "ddl/origin/policy.h"
 #include "ddl/origin/restore.h"
-#include "ddl/trial/copy.h"
 #include "ddl/trial/scratch_name.h"
 #include "ddl/trial/trial.h"
 #include "extensions/apply.h"
@@ -305,23 +304,6 @@ name_of_nothing(ObjectType type, char *nothing)
 	}
 }
 
-/* COMMENT is not content with nothing: its tag and text are shown with a table that does not stay. */
-static void
-show_comment(PaxosUtility *u, CommentStmt *stmt, char *nothing)
-{
-	char *schema = paxos_copy_schema(PG_CATALOG_NAMESPACE);
-
-	stmt->objtype = OBJECT_TABLE;
-	stmt->object = (Node *) list_make2(makeString(schema), makeString(nothing));
-	PAXOS_TRIAL();
-	{
-		paxos_copy_make_schema(PG_CATALOG_NAMESPACE);
-		paxos_ddl_run_unseen(psprintf("CREATE TABLE %s.%s () USING heap", schema, nothing));
-		paxos_utility_next(u);
-	}
-	PAXOS_END_TRIAL();
-}
-
 /*
  * What has gone through the log without a trial has not been seen by those who were preloaded
  * before us, an audit among them.  They are shown the statement as it was typed, about something
@@ -355,8 +337,6 @@ show_to_others(const PaxosUtility *done)
 			((AlterSeqStmt *) parse)->sequence = makeRangeVar(NULL, nothing, -1);
 			((AlterSeqStmt *) parse)->missing_ok = true;
 			break;
-		case T_CommentStmt:
-			break;
 		default:
 			return;
 	}
@@ -364,10 +344,7 @@ show_to_others(const PaxosUtility *done)
 	nest_level = NewGUCNestLevel();
 	(void) set_config_option("client_min_messages", "error", PGC_USERSET, PGC_S_SESSION,
 							 GUC_ACTION_SAVE, true, ERROR, false);
-	if (IsA(parse, CommentStmt))
-		show_comment(&u, (CommentStmt *) parse, nothing);
-	else
-		paxos_utility_next(&u);
+	paxos_utility_next(&u);
 	AtEOXact_GUC(true, nest_level);
 }
 

@@ -52,6 +52,7 @@
 #include "base/subtransaction.h"
 #include "gate/index_code.h"
 #include "indexes/build.h"
+#include "row_locks/access_method.h"
 
 typedef struct Build
 {
@@ -79,8 +80,9 @@ is_plain_btree(Relation index, const IndexInfo *info)
 }
 
 static IndexBuildResult *
-build_empty_btree(Relation index)
+build_empty_btree(Relation index, IndexInfo *info)
 {
+	IndexBuildResult *result = palloc0(sizeof(IndexBuildResult));
 	bool all_equal_image = _bt_allequalimage(index, false);
 	Buffer buffer = ReadBuffer(index, P_NEW);
 
@@ -92,7 +94,9 @@ build_empty_btree(Relation index)
 		(void) log_newpage_buffer(buffer, true);
 	END_CRIT_SECTION();
 	UnlockReleaseBuffer(buffer);
-	return palloc0(sizeof(IndexBuildResult));
+	if (paxos_rows_are_hidden)
+		result->heap_tuples = paxos_hidden_build(info);
+	return result;
 }
 
 static void
@@ -129,12 +133,14 @@ static IndexBuildResult *
 build_despite_dead_rows(Relation table, Relation index, IndexInfo *info)
 {
 	Build build = {table, index, info};
+	bool is_empty = (paxos_rows_are_hidden && paxos_reports_row_changes(table)) ||
+					RelationGetNumberOfBlocks(table) == 0;
 	ErrorData *error;
 
 	index->rd_indam->ambuild = GetIndexAmRoutineByAmId(index->rd_rel->relam, false)->ambuild;
-	if (is_plain_btree(index, info) && RelationGetNumberOfBlocks(table) == 0)
-		return build_empty_btree(index);
-	if (IsolationUsesXactSnapshot() || RelationGetNumberOfBlocks(table) == 0)
+	if (is_plain_btree(index, info) && is_empty)
+		return build_empty_btree(index, info);
+	if (IsolationUsesXactSnapshot() || is_empty)
 		return index->rd_indam->ambuild(table, index, info);
 	error = paxos_catch_error(run_build, &build);
 	if (error == NULL)

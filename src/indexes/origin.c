@@ -5,6 +5,9 @@
  * Tried on this node, sent, and carried out at the slot by every node (ddl/apply/definition.c).
  * What CONCURRENTLY adds to that is in indexes/concurrently.c.
  *
+ * CREATE INDEX is tried on an empty copy of the table.  On the table itself it would wait for writers, and block them, which
+ * CONCURRENTLY must not do.
+ *
  * No state.
  */
 #include "postgres.h"
@@ -192,6 +195,12 @@ create_index(PaxosUtility *u, void *arg)
 		return true;
 	}
 
+	if (rel->rd_rel->relkind == RELKIND_PARTITIONED_TABLE)
+	{
+		relation_close(rel, AccessShareLock);
+		return paxos_partition_create_index(u, table);
+	}
+
 	/* Parsing can call the functions of a domain, and the learner would not see what they write. */
 	PAXOS_TRIAL();
 	{
@@ -204,8 +213,6 @@ create_index(PaxosUtility *u, void *arg)
 	owner = rel->rd_rel->relowner;
 	relation_close(rel, AccessShareLock);
 	op.owner = GetUserNameFromId(owner, false);
-	if (get_rel_relkind(table) == RELKIND_PARTITIONED_TABLE)
-		return paxos_partition_create_index(u, stmt, table, index_name);
 
 	/* It is executed as the owner, who may have fewer privileges than a member who issues it. */
 	op.kind = PAXOS_DDL_CREATE_INDEX;
@@ -250,7 +257,7 @@ create_index(PaxosUtility *u, void *arg)
 		for (int i = 0; i < index_rel->rd_index->indnkeyatts; i++)
 			paxos_ddl_check_collation(index_name, index_rel->rd_indcollation[i]);
 		index_close(index_rel, NoLock);
-		paxos_ddl_check_dependencies(&op, get_relname_relid(clone, nsp), InvalidOid);
+		paxos_ddl_check_dependencies(&op, get_relname_relid(clone, nsp), NIL);
 		parses_text = has_parsed_arguments(get_relname_relid(clone, nsp));
 
 		nest_level = paxos_deparse_begin();

@@ -10,6 +10,7 @@
  */
 #include "postgres.h"
 
+#include "catalog/pg_inherits.h"
 #include "access/genam.h"
 #include "access/table.h"
 #include "access/xact.h"
@@ -38,15 +39,15 @@
 #include "ddl/origin/partition_tree.h"
 #include "ddl/origin/retry.h"
 #include "ddl/origin/statement.h"
-#include "ddl/trial/copy.h"
-#include "ddl/trial/copy_names.h"
 #include "ddl/trial/trial.h"
 #include "indexes/library.h"
 #include "indexes/partitioned.h"
 #include "tables/foreign_key.h"
 #include "tables/table.h"
+#include "indexes/pending.h"
+#include "ddl/catalog/object.h"
 
-/* A name that a statement takes in the schema of a table (no table: of the statement). */
+/* A name that a statement takes in the schema of a table . */
 typedef struct NameTaken
 {
 	Oid nsp;
@@ -58,17 +59,6 @@ typedef struct NameTaken
  * Names
  * ------------------------------------------------------------------
  */
-
-List *
-paxos_partition_note_name(List *names, Oid nsp, Oid table, const char *name)
-{
-	NameTaken *n = palloc(sizeof(NameTaken));
-
-	n->nsp = nsp;
-	n->table = table;
-	n->name = pstrdup(name);
-	return lappend(names, n);
-}
 
 /* One question for each schema. */
 void
@@ -92,63 +82,32 @@ paxos_partition_ask(const PaxosDdlOp *op, List *names)
 				together = lappend(together, ((NameTaken *) lfirst(lo))->name);
 		}
 		paxos_ddl_ask_members(paxos_schema_name(first->nsp), op->owner,
-							  OidIsValid(first->table) ? paxos_known_table_id(first->table) : 0,
-							  together);
+							  paxos_known_table_id(first->table), together);
 	}
 }
 
-/* Counts on as PostgreSQL does: t_pkey, t_pkey1, t_pkey2. */
-static char *
-next_free_name(const char *name, Oid nsp, Oid trial_nsp)
+List *
+paxos_partition_new_names(const PaxosEffect *effect, const List *relids)
 {
-	const char *last = strrchr(name, '_');
-	char *stem = last != NULL ? pnstrdup(name, last - name) : pstrdup(name);
-	char *label = last != NULL ? pnstrdup(last + 1, strcspn(last + 1, "0123456789")) : "idx";
+	List *names = NIL;
+	ListCell *lc;
 
-	for (int i = 1;; i++)
+	foreach (lc, effect->created)
 	{
-		char *next = makeObjectName(stem, NULL, psprintf("%.4s%d", label, i));
+		const ObjectAddress *index = lfirst(lc);
+		Oid table = index->classId == RelationRelationId ? IndexGetRelation(index->objectId, true)
+														 : InvalidOid;
 
-		if (!OidIsValid(get_relname_relid(next, nsp)) &&
-			!OidIsValid(get_relname_relid(next, trial_nsp)))
-			return next;
+		if (list_member_oid(relids, table) &&
+			paxos_effect_dropped(effect, table, get_rel_name(index->objectId)) == NULL)
+		{
+			NameTaken *taken = palloc(sizeof(NameTaken));
+
+			*taken = (NameTaken){get_rel_namespace(table), table, get_rel_name(index->objectId)};
+			names = lappend(names, taken);
+		}
 	}
-}
-
-/*
- * The name of an index that the trial has chosen where the copies are may be taken where the
- * tables are: then it gets another, here, before it is written down.  An index of that name of the same
- * table is one that the statement drops.
- */
-void
-paxos_partition_settle_name(Oid index, Oid nsp, Oid relid, bool said)
-{
-	char *name = paxos_relation_name(index);
-	Oid existing = get_relname_relid(name, nsp);
-
-	if (!OidIsValid(existing) || (OidIsValid(relid) && IndexGetRelation(existing, true) == relid))
-		return;
-	if (said)
-		ereport(ERROR,
-				(errcode(ERRCODE_DUPLICATE_TABLE), errmsg("relation \"%s\" already exists", name)));
-	RenameRelationInternal(index, next_free_name(name, nsp, get_rel_namespace(index)), false, true);
-	CommandCounterIncrement();
-}
-
-/*
- * After the trial, whose completion the statement must not keep: 'names' are asked for, and
- * what it does to 'large', of so many bytes, may take its time.  False: to be tried again.
- */
-bool
-paxos_partition_submit(PaxosUtility *u, PaxosDdlOp *op, CommandTag tag, List *names,
-					   const char *large, int64 bytes)
-{
-	if (u->qc)
-		SetQueryCompletion(u->qc, tag, 0);
-	paxos_partition_ask(op, names);
-	if (bytes >= PAXOS_LARGE_BYTES)
-		paxos_ddl_notice_large(large, bytes);
-	return paxos_ddl_submit(op);
+	return names;
 }
 
 /* ------------------------------------------------------------------
@@ -156,35 +115,20 @@ paxos_partition_submit(PaxosUtility *u, PaxosDdlOp *op, CommandTag tag, List *na
  * ------------------------------------------------------------------
  */
 
-List *
-paxos_partition_indexes(List *relids)
+char *
+paxos_deparse_partition_index(Oid index)
 {
-	List *result = NIL;
-	ListCell *lc;
-
-	foreach (lc, relids)
-	{
-		Relation copy = table_open(paxos_copy_of(lfirst_oid(lc)), NoLock);
-
-		result = list_concat(result, RelationGetIndexList(copy));
-		table_close(copy, NoLock);
-	}
-	return result;
+	return TextDatumGetCString(OidFunctionCall1(F_PG_GET_INDEXDEF_OID, ObjectIdGetDatum(index)));
 }
 
-/* "[UNIQUE] INDEX name ON [ONLY] table ...", with another table. */
-char *
-paxos_deparse_partition_index(Oid index, const char *table)
+static List *
+indexes_of(Oid relid)
 {
-	char *def =
-		TextDatumGetCString(OidFunctionCall1(F_PG_GET_INDEXDEF_OID, ObjectIdGetDatum(index)));
-	IndexStmt *stmt = (IndexStmt *) paxos_ddl_parse_one(def, T_IndexStmt);
-	char *name = quote_qualified_identifier(stmt->relation->schemaname, stmt->relation->relname);
-	int at = stmt->relation->location;
+	Relation rel = table_open(relid, NoLock);
+	List *indexes = RelationGetIndexList(rel);
 
-	if (strncmp(def + at, name, strlen(name)) != 0)
-		elog(ERROR, "unexpected index definition \"%s\"", def);
-	return psprintf("%.*s%s%s", at, def, table, def + at + strlen(name));
+	table_close(rel, NoLock);
+	return indexes;
 }
 
 void
@@ -198,19 +142,12 @@ static void
 deparse_not_null(StringInfo out, Oid index, Oid relid)
 {
 	Relation rel = index_open(index, NoLock);
-	Relation real = table_open(relid, NoLock);
 
 	for (int i = 0; rel->rd_index->indisprimary && i < rel->rd_index->indnkeyatts; i++)
-	{
-		char *column = get_attname(rel->rd_index->indrelid, rel->rd_index->indkey.values[i], false);
-		AttrNumber attnum = get_attnum(relid, column);
-
-		if (attnum > 0 && !TupleDescAttr(RelationGetDescr(real), attnum - 1)->attnotnull)
-			paxos_partition_append(out,
-								   psprintf("ALTER TABLE %s ALTER COLUMN %s SET NOT NULL",
-											paxos_qualified_name(relid), quote_identifier(column)));
-	}
-	table_close(real, NoLock);
+		paxos_partition_append(
+			out,
+			psprintf("ALTER TABLE %s ALTER COLUMN %s SET NOT NULL", paxos_qualified_name(relid),
+					 quote_identifier(get_attname(relid, rel->rd_index->indkey.values[i], false))));
 	index_close(rel, NoLock);
 }
 
@@ -222,8 +159,7 @@ deparse_one(StringInfo out, Oid index, Oid relid, bool is_target)
 
 	if (!OidIsValid(constraint))
 	{
-		paxos_partition_append(out,
-							   paxos_deparse_partition_index(index, paxos_qualified_name(relid)));
+		paxos_partition_append(out, paxos_deparse_partition_index(index));
 		return;
 	}
 	if (is_target && partitioned)
@@ -233,61 +169,6 @@ deparse_one(StringInfo out, Oid index, Oid relid, bool is_target)
 					  paxos_qualified_name(relid), quote_identifier(paxos_relation_name(index)),
 					  TextDatumGetCString(OidFunctionCall1(F_PG_GET_CONSTRAINTDEF_OID,
 														   ObjectIdGetDatum(constraint)))));
-}
-
-/* The table that this is the copy of. */
-static Oid
-copied(Oid copy, List *relids)
-{
-	ListCell *lc;
-
-	foreach (lc, relids)
-	{
-		if (paxos_copy_of(lfirst_oid(lc)) == copy)
-			return lfirst_oid(lc);
-	}
-	return InvalidOid;
-}
-
-static bool
-has_index_named(Oid relid, const char *name)
-{
-	return OidIsValid(relid) &&
-		   IndexGetRelation(get_relname_relid(name, get_rel_namespace(relid)), true) == relid;
-}
-
-List *
-paxos_partition_rebuilt(List *relids, List *before, List *redefined, List **names)
-{
-	List *rebuilt = NIL;
-	ListCell *lc;
-
-	foreach (lc, list_difference_oid(paxos_partition_indexes(relids), before))
-	{
-		Oid index = lfirst_oid(lc);
-		Oid top = paxos_tree_top(index);
-		Oid relid = copied(IndexGetRelation(index, false), relids);
-		Oid nsp = get_rel_namespace(relid);
-		char *name = paxos_relation_name(index);
-
-		if (!has_index_named(copied(IndexGetRelation(top, false), relids),
-							 paxos_relation_name(top)) ||
-			list_member(redefined, makeString(paxos_relation_name(top))))
-			continue;
-		paxos_partition_settle_name(index, nsp, relid, true);
-		if (!has_index_named(relid, name))
-			*names = paxos_partition_note_name(*names, nsp, relid, name);
-		rebuilt = lappend_oid(rebuilt, index);
-	}
-	return rebuilt;
-}
-
-static bool
-is_attached(Oid relid, const char *name)
-{
-	Oid index = get_relname_relid(name, get_rel_namespace(relid));
-
-	return OidIsValid(index) && get_rel_relispartition(index);
 }
 
 static bool
@@ -310,7 +191,8 @@ is_rival(Oid adopted, Oid other)
 {
 	bool has_constraint = OidIsValid(get_index_constraint(other));
 
-	if (OidIsValid(paxos_tree_parent(other)) || !have_same_key(adopted, other))
+	if (OidIsValid(paxos_tree_parent(other)) || paxos_index_is_pending(other) ||
+		!have_same_key(adopted, other))
 		return false;
 	return has_constraint || (OidIsValid(get_index_constraint(adopted)) &&
 							  !OidIsValid(get_index_constraint(paxos_tree_parent(adopted))));
@@ -319,7 +201,7 @@ is_rival(Oid adopted, Oid other)
 void
 paxos_partition_check_adopted(Oid child)
 {
-	List *indexes = paxos_partition_indexes(list_make1_oid(child));
+	List *indexes = indexes_of(child);
 	ListCell *lc;
 	ListCell *lo;
 
@@ -341,59 +223,42 @@ paxos_partition_check_adopted(Oid child)
 	}
 }
 
-static void
-deparse_attachments(StringInfo out, List *relids, List *before)
+static bool
+is_new(const PaxosEffect *effect, Oid index)
 {
-	ListCell *lc;
+	Oid top;
 
-	foreach (lc, paxos_partition_indexes(relids))
-	{
-		Oid index = lfirst_oid(lc);
-		Oid relid = copied(IndexGetRelation(index, false), relids);
-		Oid parent;
-		Oid parent_relid;
-
-		parent = paxos_tree_parent(index);
-		if (!OidIsValid(parent))
-			continue;
-		parent_relid = copied(IndexGetRelation(parent, false), relids);
-		if (!OidIsValid(parent_relid) ||
-			(list_member_oid(before, index) && list_member_oid(before, parent) &&
-			 is_attached(relid, paxos_relation_name(index))))
-			continue;
-		paxos_partition_append(out,
-							   psprintf("ALTER INDEX %s ATTACH PARTITION %s",
-										quote_qualified_identifier(paxos_schema_of(parent_relid),
-																   paxos_relation_name(parent)),
-										quote_qualified_identifier(paxos_schema_of(relid),
-																   paxos_relation_name(index))));
-	}
+	if (!paxos_effect_created(effect, RelationRelationId, index, 0))
+		return false;
+	top = paxos_tree_top(index);
+	return !paxos_effect_rebuilt(effect, IndexGetRelation(top, false), get_rel_name(top));
 }
 
 void
-paxos_deparse_partition_indexes(StringInfo out, Oid target, List *relids, List *before,
-								List **names)
+paxos_deparse_partition_indexes(StringInfo out, const PaxosEffect *effect, Oid target,
+								const List *relids)
 {
+	List *attachments = NIL;
 	ListCell *lc;
 	ListCell *li;
 
 	foreach (lc, relids)
 	{
-		Oid relid = lfirst_oid(lc);
-
-		foreach (li, list_difference_oid(paxos_partition_indexes(list_make1_oid(relid)), before))
+		foreach (li, indexes_of(lfirst_oid(lc)))
 		{
 			Oid index = lfirst_oid(li);
+			Oid parent = paxos_tree_parent(index);
 
-			paxos_partition_settle_name(index, get_rel_namespace(relid), relid, relid == target);
-			if (!OidIsValid(
-					get_relname_relid(paxos_relation_name(index), get_rel_namespace(relid))))
-				*names = paxos_partition_note_name(*names, get_rel_namespace(relid), relid,
-												   paxos_relation_name(index));
-			deparse_one(out, index, relid, relid == target);
+			if (is_new(effect, index))
+				deparse_one(out, index, lfirst_oid(lc), lfirst_oid(lc) == target);
+			if (OidIsValid(parent) && is_new(effect, parent))
+				attachments = lappend(attachments, psprintf("ALTER INDEX %s ATTACH PARTITION %s",
+															paxos_qualified_name(parent),
+															paxos_qualified_name(index)));
 		}
 	}
-	deparse_attachments(out, relids, before);
+	foreach (lc, attachments)
+		paxos_partition_append(out, lfirst(lc));
 }
 
 /* ------------------------------------------------------------------
@@ -401,113 +266,65 @@ paxos_deparse_partition_indexes(StringInfo out, Oid target, List *relids, List *
  * ------------------------------------------------------------------
  */
 
-/* The copies are in schemas that are open to everybody, and a superuser creates the real indexes. */
 static void
-check_may_create_in(Oid nsp)
+try_create_index(PaxosAlter *s, PaxosUtility *u, void *arg)
 {
-	if (PaxosSchemaAclCheck(nsp, GetUserId(), ACL_CREATE) != ACLCHECK_OK)
-		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_SCHEMA, get_namespace_name(nsp));
+	IndexStmt *stmt = castNode(IndexStmt, u->pstmt->utilityStmt);
+	List *below;
+	List *around;
+	List *suspects;
+	int nest_level;
+
+	paxos_tree_add(&s->op, s->table, true);
+	below = find_all_inheritors(s->table, stmt->relation->inh ? ShareLock : AccessShareLock, NULL);
+	around = paxos_tree_with_above(below);
+	suspects = paxos_tree_suspects(around);
+	paxos_alter_execute(s, u, stmt->relation);
+	nest_level = paxos_deparse_begin();
+	paxos_deparse_partition_indexes(&s->sql, s->effect, s->table, below);
+	AtEOXact_GUC(true, nest_level);
+	s->partition_names = paxos_partition_new_names(s->effect, below);
+	paxos_tree_check(&s->op, around, suspects);
 }
 
 bool
-paxos_partition_create_index(PaxosUtility *u, IndexStmt *stmt, Oid table, const char *name)
+paxos_partition_create_index(PaxosUtility *u, Oid table)
 {
-	PaxosDdlOp op = {0};
-	PaxosUtility trial_u = *u;
-	IndexStmt *copy;
-	List *names = NIL;
-	int64 bytes = 0;
-	Oid nsp = get_rel_namespace(table);
+	PaxosAlter s;
 
-	check_may_create_in(nsp);
-	op.kind = PAXOS_DDL_ALTER;
-	op.schema = paxos_schema_name(nsp);
-	op.owner = GetUserNameFromId(GetUserId(), false);
-	copy = (IndexStmt *) paxos_utility_copy(&trial_u);
+	if (!paxos_alter_begin(&s, u, table, table, "CREATE INDEX"))
+		return false;
+	paxos_ddl_check_owner(table);
+	s.op.owner = GetUserNameFromId(GetUserId(), false);
+	s.reads_rows_of = table;
+	if (!paxos_alter_try(&s, ShareLock, true, try_create_index, NULL))
+		return false;
+	return paxos_alter_send(&s, CMDTAG_CREATE_INDEX);
+}
 
-	PAXOS_TRIAL();
-	{
-		List *around;
-		List *below;
-		List *before;
-		StringInfoData out;
-		int nest_level;
-		ListCell *lc;
+static void
+try_attach_index(PaxosAlter *s, PaxosUtility *u, void *arg)
+{
+	AlterTableStmt *stmt = castNode(AlterTableStmt, u->pstmt->utilityStmt);
+	PartitionCmd *p = castNode(PartitionCmd, linitial_node(AlterTableCmd, stmt->cmds)->def);
+	Oid child;
 
-		LockRelationOid(table, AccessShareLock);
-		paxos_tree_add(&op, table, true);
-		around = paxos_tree_around(table);
-		below = paxos_tree_below(around, table);
-		bytes = paxos_tree_bytes(table);
-		paxos_copy_make(around);
-		before = paxos_partition_indexes(below);
-
-		copy->idxname = pstrdup(name);
-		copy->relation = paxos_copy_name(table);
-		copy->relation->inh = stmt->relation->inh;
-		paxos_copy_remove_schema((Node *) list_make2(copy->indexParams, copy->whereClause), nsp,
-								 copy->relation->relname);
-		paxos_utility_next(&trial_u);
-		CommandCounterIncrement();
-
-		nest_level = paxos_deparse_begin();
-		initStringInfo(&out);
-		paxos_deparse_partition_indexes(&out, table, below, before, &names);
-		AtEOXact_GUC(true, nest_level);
-		foreach (lc, names)
-			check_may_create_in(((NameTaken *) lfirst(lc))->nsp);
-		op.sql = out.data;
-		paxos_ddl_check_dependencies(&op, paxos_copy_of(paxos_tree_top(table)), InvalidOid);
-	}
-	PAXOS_END_TRIAL();
-
-	return paxos_partition_submit(u, &op, CMDTAG_CREATE_INDEX, names, paxos_relation_name(table),
-								  bytes);
+	paxos_alter_execute(s, u, stmt->relation);
+	child = RangeVarGetRelid(p->name, NoLock, false);
+	if (paxos_tree_parent(child) != *(Oid *) arg)
+		paxos_object_is_gone();
+	paxos_refuse_pending_index(child);
+	paxos_tree_add(&s->op, s->table, false);
+	paxos_tree_add(&s->op, IndexGetRelation(child, false), false);
+	appendStringInfo(&s->sql, "ALTER INDEX %s ATTACH PARTITION %s",
+					 paxos_qualified_name(*(Oid *) arg), paxos_qualified_name(child));
 }
 
 /* ALTER INDEX ... ATTACH PARTITION: what pg_dump says of each. */
 bool
-paxos_partition_attach_index(PaxosUtility *u, AlterTableStmt *stmt, Oid index)
+paxos_partition_attach_index(PaxosAlter *s, Oid index)
 {
-	PartitionCmd *p = castNode(PartitionCmd, linitial_node(AlterTableCmd, stmt->cmds)->def);
-	PaxosDdlOp op = {0};
-	PaxosUtility trial_u = *u;
-	AlterTableStmt *changed;
-
-	paxos_ddl_begin_statement(u, "ALTER INDEX ... ATTACH PARTITION");
-	op.kind = PAXOS_DDL_ALTER;
-	op.owner = GetUserNameFromId(GetUserId(), false);
-
-	changed = (AlterTableStmt *) paxos_utility_copy(&trial_u);
-
-	PAXOS_TRIAL();
-	{
-		Oid child = RangeVarGetRelid(p->name, NoLock, false);
-		Oid tables[2] = {IndexGetRelation(index, true), IndexGetRelation(child, true)};
-
-		if (!OidIsValid(tables[1]))
-			ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
-							errmsg("\"%s\" is not an index", p->name->relname)));
-		for (int i = 0; i < lengthof(tables); i++)
-		{
-			if (!OidIsValid(tables[i]) || !paxos_is_consensus_table(tables[i]))
-				ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
-								errmsg("\"%s\" is not an index of a consensus table",
-									   get_rel_name(i == 0 ? index : child))));
-			LockRelationOid(tables[i], AccessShareLock);
-			paxos_tree_add(&op, tables[i], false);
-		}
-		op.schema = paxos_schema_of(index);
-		paxos_copy_make(
-			list_concat_unique_oid(paxos_tree_around(tables[0]), paxos_tree_around(tables[1])));
-		changed->missing_ok = false;
-		changed->relation = paxos_copy_name(index);
-		castNode(PartitionCmd, linitial_node(AlterTableCmd, changed->cmds)->def)->name =
-			paxos_copy_name(child);
-		paxos_utility_next(&trial_u);
-		op.sql = psprintf("ALTER INDEX %s ATTACH PARTITION %s", paxos_qualified_name(index),
-						  paxos_qualified_name(child));
-	}
-	PAXOS_END_TRIAL();
-	return paxos_partition_submit(u, &op, CMDTAG_ALTER_INDEX, NIL, NULL, 0);
+	s->op.owner = GetUserNameFromId(GetUserId(), false);
+	return paxos_alter_try(s, AccessShareLock, false, try_attach_index, &index) &&
+		   paxos_alter_send(s, CMDTAG_ALTER_INDEX);
 }

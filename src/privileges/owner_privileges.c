@@ -3,7 +3,7 @@
  *	  The role that executes DDL on a table, and its privileges on schemas.
  *
  * DDL on tables is executed as their owner.  Its text qualifies all names, and can have some that the statement had
- * not, and the trial has had a schema of its own.  So the command could fail in all learners, which would have to vote
+ * not.  So the command could fail in all learners, which would have to vote
  * on it (learner/failure.c).  In case of doubt it becomes a transaction, which is executed on the origin first.
  *
  * A superuser can alter a table whose owner has no privileges on the schema, and does so to restore a dump, which grants
@@ -57,22 +57,25 @@ paxos_ddl_role_may(PaxosDdlOp *op, Oid nsp, AclMode mode)
 		   paxos_ddl_use_superuser(op);
 }
 
-static void
+static PaxosEffect *
 execute_as(PaxosUtility *u, Oid role)
 {
+	PaxosEffect *effect;
 	Oid user;
 	int security;
 
 	GetUserIdAndSecContext(&user, &security);
 	SetUserIdAndSecContext(role, security | SECURITY_LOCAL_USERID_CHANGE);
-	paxos_utility_next(u);
+	effect = paxos_effect_of(u);
 	SetUserIdAndSecContext(user, security);
+	return effect;
 }
 
 typedef struct Attempt
 {
 	PaxosUtility u;
 	Oid role;
+	PaxosEffect *effect;
 } Attempt;
 
 static void
@@ -81,19 +84,21 @@ run_attempt(void *arg)
 	Attempt *attempt = arg;
 
 	(void) paxos_utility_copy(&attempt->u);
-	PAXOS_WITH_FLAG(paxos_trying_as_owner, true, execute_as(&attempt->u, attempt->role));
+	PAXOS_WITH_FLAG(paxos_trying_as_owner, true,
+					attempt->effect = execute_as(&attempt->u, attempt->role));
 }
 
-/* Returns false if the role lacks a privilege, or a function would have to be called or inlined. */
-static bool
+/* Returns NULL if the role lacks a privilege, or a function would have to be called or inlined. */
+static PaxosEffect *
 attempt_as(PaxosUtility u, Oid role)
 {
-	ErrorData *error = paxos_catch_error(run_attempt, &(Attempt){u, role});
+	Attempt attempt = {u, role};
+	ErrorData *error = paxos_catch_error(run_attempt, &attempt);
 
 	if (error != NULL && error->sqlerrcode != ERRCODE_INSUFFICIENT_PRIVILEGE &&
 		error->sqlerrcode != ERRCODE_INVALID_OBJECT_DEFINITION)
 		ReThrowError(error);
-	return error == NULL;
+	return attempt.effect;
 }
 
 /*
@@ -126,29 +131,31 @@ set_search_path_for(Oid role)
  * achieves that within functions, and PL/pgSQL keeps the types that it has found for the session.  So a statement that calls a
  * function is tried as the current user.
  */
-static bool
-succeeds_as(PaxosUtility *u, Oid owner)
+static PaxosEffect *
+effect_as(PaxosUtility *u, Oid owner)
 {
 	int nest_level = NewGUCNestLevel();
-	bool succeeded = set_search_path_for(owner) && attempt_as(*u, owner);
+	PaxosEffect *effect = set_search_path_for(owner) ? attempt_as(*u, owner) : NULL;
 
 	AtEOXact_GUC(true, nest_level);
-	return succeeded;
+	return effect;
 }
 
-void
+PaxosEffect *
 paxos_ddl_try_as_owner(PaxosDdlOp *op, PaxosUtility *u, Oid owner)
 {
 	if (owner != GetUserId() && !(superuser() && superuser_arg(owner)))
 	{
-		if (succeeds_as(u, owner))
-			return;
+		PaxosEffect *effect = effect_as(u, owner);
+
+		if (effect != NULL)
+			return effect;
 
 		/* In a transaction, the command itself shows what the owner lacks. */
 		if (!paxos_ddl_use_superuser(op))
 			paxos_ddl_continue_as_transaction();
 	}
-	execute_as(u, GetUserId());
+	return execute_as(u, GetUserId());
 }
 
 void

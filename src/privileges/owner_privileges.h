@@ -9,6 +9,7 @@
 
 #include "base/utility.h"
 #include "command/command.h"
+#include "ddl/trial/effect.h"
 
 /* For a command that its table's owner could not execute.  If a superuser has issued it, a superuser becomes its role. */
 extern bool paxos_ddl_use_superuser(PaxosDdlOp *op);
@@ -20,7 +21,7 @@ extern bool paxos_ddl_role_may(PaxosDdlOp *op, Oid nsp, AclMode mode);
 extern void paxos_ddl_require_usage(PaxosDdlOp *op, Oid nsp);
 
 /* In a trial: executes the statement as the owner.  If that role lacks a privilege, the same rule applies. */
-extern void paxos_ddl_try_as_owner(PaxosDdlOp *op, PaxosUtility *u, Oid owner);
+extern PaxosEffect *paxos_ddl_try_as_owner(PaxosDdlOp *op, PaxosUtility *u, Oid owner);
 
 /* The same for all schemas that the command refers to.  False means that it may fail. */
 extern bool paxos_ddl_role_suffices(PaxosDdlOp *op);

@@ -51,6 +51,7 @@ PG_FUNCTION_INFO_V1(paxos_table_handler);
 
 static const TableAmRoutine *heap = NULL;
 static TableAmRoutine routine;
+bool paxos_rows_are_hidden = false;
 
 PaxosRowChangeHook paxos_row_change_hook = NULL;
 PaxosRowLockHook paxos_row_lock_hook = NULL;
@@ -479,6 +480,14 @@ end_heap_scan(Relation outer)
 	keep_heap_routine((Datum) 0, InvalidOid);
 }
 
+/* Queries must not use the empty index.  PostgreSQL would write a count of 0 to pg_class in place, which no rollback undoes. */
+double
+paxos_hidden_build(IndexInfo *info)
+{
+	info->ii_BrokenHotChain = true;
+	return -1;
+}
+
 static double
 index_build_range_scan(Relation rel, Relation index, IndexInfo *info, bool allow_sync,
 					   bool any_visible, bool progress, BlockNumber start, BlockNumber n_blocks,
@@ -486,9 +495,14 @@ index_build_range_scan(Relation rel, Relation index, IndexInfo *info, bool allow
 {
 	PaxosIndexBuild build = {rel, callback, state, info->ii_Expressions};
 	bool hooked = paxos_index_build_hook != NULL;
-	int nest_level = paxos_fixed_rows_build(rel, index, info);
-	Relation outer = begin_heap_scan(rel);
+	int nest_level;
+	Relation outer;
 	volatile double n_rows = 0;
+
+	if (paxos_rows_are_hidden)
+		return paxos_hidden_build(info);
+	nest_level = paxos_fixed_rows_build(rel, index, info);
+	outer = begin_heap_scan(rel);
 
 	PG_TRY();
 	{
@@ -565,4 +579,23 @@ paxos_table_handler(PG_FUNCTION_ARGS)
 		paxos_cron_wrap_scans(&routine);
 	}
 	PG_RETURN_POINTER(&routine);
+}
+
+/* The queries of functions still see the rows.  Their slots belong to an executor, unlike those of DDL. */
+static bool
+next_row_for_query(TableScanDesc scan, ScanDirection direction, TupleTableSlot *row)
+{
+	if (strcmp(row->tts_mcxt->name, "ExecutorState") == 0)
+		return heap->scan_getnextslot(scan, direction, row);
+	ExecClearTuple(row);
+	return false;
+}
+
+void
+paxos_hide_rows(bool hide)
+{
+	if (heap == NULL)
+		(void) DirectFunctionCall1(paxos_table_handler, (Datum) 0);
+	paxos_rows_are_hidden = hide;
+	routine.scan_getnextslot = hide ? next_row_for_query : heap->scan_getnextslot;
 }

@@ -50,4 +50,11 @@ extern void paxos_row_locks_note_statement(const PlannedStmt *stmt);
 /* New consensus tables get no TOAST table (ddl/trial/scratch_storage.c). */
 extern bool paxos_without_toast;
 
+/* To DDL, consensus tables seem to be empty (ddl/trial/scratch_storage.c). */
+extern bool paxos_rows_are_hidden;
+extern void paxos_hide_rows(bool hide);
+
+/* The number of rows that an index build reports then. */
+extern double paxos_hidden_build(struct IndexInfo *info);
+
 #endif /* PAXOS_ROW_LOCKS_ACCESS_METHOD_H */

@@ -727,8 +727,8 @@ attempt_comment(PaxosUtility *u, void *arg)
 		return true;
 	if (!paxos_alter_begin(&s, u, table, sequence, "COMMENT on a consensus table"))
 		return false;
-	if (!PaxosOwnsRelation(sequence, GetUserId()))
-		aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_SEQUENCE, get_rel_name(sequence));
+	paxos_ddl_check_owner(sequence);
+	paxos_utility_try(u);
 	s.op.kind = PAXOS_DDL_NOTE;
 	appendStringInfoString(&s.sql, paxos_deparse_sequence_comment(sequence, stmt->comment));
 	return paxos_alter_send(&s, CMDTAG_COMMENT);

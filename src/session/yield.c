@@ -156,7 +156,7 @@ signal_in_the_way(int waiter, const LOCKTAG *tag, LOCKMODE mode, TransactionId x
 		{
 			/* With a reader that waits for the learner, PostgreSQL reports a deadlock before the lock can be shared. */
 			held->holdMask = paxos_bypass_blocking(waits_for(data, held, waiter) ? NULL : learner,
-												   proc, tag->locktag_field2, held->holdMask);
+												   mode, proc, tag->locktag_field2, held->holdMask);
 			held->waitLockMode = NoLock;
 		}
 		for (LOCKMODE m = AccessShareLock; m <= MaxLockMode && !conflicts; m++)

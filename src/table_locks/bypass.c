@@ -17,7 +17,8 @@
  *
  *	- a lock proxy, which never touches the table (table_locks/proxy.c);
  *	- a session that is still acquiring the lock, for that table and mode only;
- *	- a session that waits for its autocommit DDL, which the learner executes (see stands_alone() in ddl/origin/retry.c).
+ *	- a session that waits for its autocommit DDL, which the learner executes (see stands_alone() in ddl/origin/retry.c);
+ * - a session that tries DDL, if the learner only reads or changes rows (table_locks/trial_locks.c).
  *
  * It is also safe if the learner does nothing that concerns the holder, as when it drops a foreign key to
  * paxos.session beside the readers of that table (session/yield.c).
@@ -62,6 +63,8 @@
 /* Followers hear from each other only when they compare digests (proposer/core_events.c). */
 #define CONTACT_US UINT64CONST(3000000)
 
+#define MAX_KEPT 32
+
 typedef struct Entry
 {
 	int pid;
@@ -72,6 +75,11 @@ typedef struct Entry
 	bool at_arbiter;
 	bool applies;        /* a parallel apply worker: it shares locks as the learner does */
 	bool admits_readers; /* of either: it shares the lock that it requests with readers, too */
+
+	/* of a session that tries DDL: it shares its locks for rows, except on these relations */
+	bool tries;
+	int n_kept;
+	Oid kept[MAX_KEPT];
 
 	/* of a proxy */
 	px_node origin;
@@ -213,6 +221,18 @@ paxos_bypass_modes(LOCKMASK modes)
 }
 
 void
+paxos_bypass_trial(const List *kept, bool keeps_all)
+{
+	Entry *e = my_entry();
+
+	for (e->n_kept = 0; e->n_kept < Min(list_length(kept), MAX_KEPT); e->n_kept++)
+		e->kept[e->n_kept] = list_nth_oid(kept, e->n_kept);
+	pg_write_barrier();
+	e->tries = !keeps_all && e->n_kept == list_length(kept);
+	set_active(e, true);
+}
+
+void
 paxos_bypass_end(void)
 {
 	Entry *e = &bypass->entries[PaxosMyProcNumber()];
@@ -221,6 +241,7 @@ paxos_bypass_end(void)
 	e->relid = InvalidOid;
 	e->at_arbiter = false;
 	e->admits_readers = false;
+	e->tries = false;
 	set_active(e, false);
 }
 
@@ -403,12 +424,26 @@ paxos_bypass_request(void)
 		start_timer(learner_timer, LEARNER_TICK_MS);
 }
 
+static bool
+is_locked_for_trial(const Entry *e, Oid relid)
+{
+	bool is_tried = e != NULL && e->tries;
+
+	pg_read_barrier();
+	for (int i = 0; is_tried && i < e->n_kept; i++)
+		is_tried = e->kept[i] != relid;
+	return is_tried;
+}
+
 LOCKMASK
-paxos_bypass_blocking(const PGPROC *learner, const PGPROC *proc, Oid relid, LOCKMASK held)
+paxos_bypass_blocking(const PGPROC *learner, LOCKMODE wanted, const PGPROC *proc, Oid relid,
+					  LOCKMASK held)
 {
 	const Entry *waiter = learner != NULL ? entry_of(learner) : NULL;
 	const Entry *e = entry_of(proc);
 
+	if (wanted <= RowExclusiveLock && is_locked_for_trial(e, relid))
+		return 0;
 	if (waiter != NULL && waiter->admits_readers)
 		held &= LOCKBIT_OFF(AccessShareLock) & LOCKBIT_OFF(RowShareLock);
 	if (e != NULL)
@@ -465,8 +500,8 @@ grant_to_learner(PGPROC *waiter, const PGPROC *learner)
 	for (PROCLOCK *p = PaxosNextProcLock(lock, NULL); p != NULL; p = PaxosNextProcLock(lock, p))
 	{
 		if (p->groupLeader != learner)
-			blocking |=
-				paxos_bypass_blocking(waiter, p->tag.myProc, lock->tag.locktag_field2, p->holdMask);
+			blocking |= paxos_bypass_blocking(waiter, waiter->waitLockMode, p->tag.myProc,
+											  lock->tag.locktag_field2, p->holdMask);
 	}
 	if (waiter->waitProcLock->groupLeader == learner && (blocking & conflicts_of(waiter)) == 0)
 	{

@@ -5,6 +5,7 @@
 #ifndef PAXOS_TABLE_LOCKS_BYPASS_H
 #define PAXOS_TABLE_LOCKS_BYPASS_H
 
+#include "nodes/pg_list.h"
 #include "storage/lock.h"
 
 #include "core/px_base.h"
@@ -24,7 +25,10 @@ extern void paxos_bypass_acquiring(Oid relid, LOCKMODE mode, bool at_arbiter);
 #define PAXOS_ALL_LOCK_MODES (~(LOCKMASK) 0)
 extern void paxos_bypass_modes(LOCKMASK modes);
 
-/* Ends either of the last two states.  The learner may still share a lock that it got meanwhile. */
+/* The session tries DDL.  The learner gets ahead of its requests, and shares its locks for rows, except for those that it keeps. */
+extern void paxos_bypass_trial(const List *kept, bool keeps_all);
+
+/* Ends any of the last three states.  The learner may still share a lock that it got meanwhile. */
 extern void paxos_bypass_end(void);
 
 /* Why a wait for a lock was interrupted. */
@@ -72,8 +76,8 @@ extern void paxos_bypass_like_learner(void);
 extern void paxos_bypass_readers(void);
 
 /* The modes among 'held' that make the learner wait, if that process holds them on the table.  Without 'learner', readers count. */
-extern LOCKMASK paxos_bypass_blocking(const PGPROC *learner, const PGPROC *proc, Oid relid,
-									  LOCKMASK held);
+extern LOCKMASK paxos_bypass_blocking(const PGPROC *learner, LOCKMODE wanted, const PGPROC *proc,
+									  Oid relid, LOCKMASK held);
 
 /* ---- proposer ---- */
 

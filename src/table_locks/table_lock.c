@@ -474,6 +474,17 @@ paxos_lock_table(Oid relid, LOCKMODE mode, bool nowait)
 		lock_table(relid, mode, mode, nowait);
 }
 
+bool
+paxos_lock_table_for_ddl(Oid relid, LOCKMODE mode)
+{
+	int before = list_length(table_locks);
+
+	/* Two CREATE INDEX on one table would both change its row in paxos.tables. */
+	if (mode >= ShareUpdateExclusiveLock && paxos_locks_tables_everywhere())
+		lock_table(relid, mode, mode == ShareLock ? ShareRowExclusiveLock : mode, false);
+	return list_length(table_locks) > before;
+}
+
 void
 paxos_lock_to_rebuild(Oid relid, LOCKMODE mode)
 {
@@ -558,9 +569,7 @@ paxos_lock_tables_of_ddl(const PaxosDdlOp *op, bool in_transaction, bool *acquir
 	{
 		const PaxosDdlLock *lock = lfirst(lc);
 
-		/* Two CREATE INDEX on one table would both change its row in paxos.tables. */
-		lock_table(lock->relid, lock->mode,
-				   lock->mode == ShareLock ? ShareRowExclusiveLock : lock->mode, false);
+		(void) paxos_lock_table_for_ddl(lock->relid, lock->mode);
 	}
 	for (int i = 0; reference != NoLock && i < op->n_tables; i++)
 		lock_reference(op->table_ids[i], reference);

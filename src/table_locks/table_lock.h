@@ -23,6 +23,9 @@ extern bool paxos_holds_locks_everywhere(void);
  */
 extern void paxos_lock_table(Oid relid, LOCKMODE mode, bool nowait);
 
+/* The same for DDL.  Returns whether the lock is new to the transaction. */
+extern bool paxos_lock_table_for_ddl(Oid relid, LOCKMODE mode);
+
 /*
  * The same for a statement that rewrites the table or its indexes on this node alone.  'mode' is the lock here.  The
  * other nodes only keep writers out, so that the learner does not need the table.  Requires paxos_locks_tables_everywhere().

@@ -323,7 +323,7 @@ bind_partition(const PaxosDdlOp *op, PartitionCmd *p, Oid made, bool index)
 	p->name = paxos_range_var(index ? index_of(relid, p->name->relname) : relid);
 }
 
-/* Neither a trial's copy nor the number of a table's last change knows of its triggers. */
+/* The number of a table's last change need not reflect its triggers. */
 static void
 check_may_inherit(Oid table)
 {
@@ -917,7 +917,7 @@ run_one(const PaxosDdlOp *op, Node *stmt, Oid table)
 		/* Only what is replicated can depend on a consensus table (hooks/guard.c). */
 		if (geterrcode() == ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST)
 			(void) paxos_err_decided();
-		/* A partition has a trigger with the name of a clone.  The copies of a trial have no triggers. */
+		/* A partition has a trigger with the name of a clone.  The trials of version 1.2 do not find that. */
 		if (clones && is_duplicate_trigger(error))
 			(void) paxos_err_decided();
 		if (lacks_grant_option(op, stmt, error))
@@ -964,7 +964,7 @@ apply_settings(const PaxosDdlOp *op)
 }
 
 void
-paxos_alter_run_on(const PaxosDdlOp *op, Oid copy)
+paxos_alter_run_on(const PaxosDdlOp *op, Oid table)
 {
 	List *statements = raw_parser(op->sql, RAW_PARSE_DEFAULT);
 	ListCell *lc;
@@ -974,8 +974,8 @@ paxos_alter_run_on(const PaxosDdlOp *op, Oid copy)
 	{
 		Node *stmt = lfirst_node(RawStmt, lc)->stmt;
 
-		bind(op, stmt, copy, InvalidOid);
-		run_one(op, stmt, copy);
+		bind(op, stmt, table, InvalidOid);
+		run_one(op, stmt, table);
 		CommandCounterIncrement();
 	}
 }

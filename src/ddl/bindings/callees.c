@@ -147,16 +147,3 @@ paxos_callees_check(Oid table, const List *expected)
 {
 	refuse(paxos_unexpected_callee(table, expected), table);
 }
-
-static List *
-callees_of_policy(Oid table, const char *name)
-{
-	return add_callees(
-		NIL, &(ObjectAddress){PolicyRelationId, get_relation_policy_oid(table, name, false), 0});
-}
-
-void
-paxos_callees_check_policy(Oid copy, Oid table, const char *name)
-{
-	refuse(first_unexpected(callees_of_policy(copy, name), callees_of_policy(table, name)), table);
-}

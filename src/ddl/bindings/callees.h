@@ -17,7 +17,4 @@ extern const ObjectAddress *paxos_unexpected_callee(Oid table, const List *expec
 /* Raises 0A000 if there is one. */
 extern void paxos_callees_check(Oid table, const List *expected);
 
-/* The same for a policy of a copy. */
-extern void paxos_callees_check_policy(Oid copy, Oid table, const char *name);
-
 #endif /* PAXOS_DDL_BINDINGS_CALLEES_H */

@@ -56,7 +56,6 @@
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/stored_tree.h"
 #include "ddl/deparse/printable.h"
-#include "ddl/trial/row_overload.h"
 #include "ddl/trial/trial.h"
 #include "gate/domain_constant.h"
 #include "gate/function_catalog.h"
@@ -1049,7 +1048,6 @@ paxos_reparse_check_names(Oid class_id, Oid object_id)
 
 	paxos_reparse_check_fields(trees);
 	paxos_reparse_check_casts(trees);
-	paxos_row_overloads_check(trees);
 	(void) refuse_names(trees, NULL);
 	paxos_require_printable(trees);
 	if (class_id == ConstraintRelationId && converts_row(trees, NULL) && !is_of_domain(object_id))

@@ -302,8 +302,8 @@ written(Relation rel, Node *expr)
 	return out.data;
 }
 
-static List *
-suspects_of(Oid relid)
+List *
+paxos_portable_suspects_of(Oid relid)
 {
 	Relation rel = try_table_open(relid, NoLock); /* locked by the caller */
 	List *list = NIL;
@@ -357,7 +357,7 @@ all_suspects(bool *missed)
 		}
 		per_table = AllocSetContextCreate(caller, "paxos definitions", ALLOCSET_DEFAULT_SIZES);
 		MemoryContextSwitchTo(per_table);
-		found = suspects_of(relid);
+		found = paxos_portable_suspects_of(relid);
 		MemoryContextSwitchTo(caller);
 		if (found == NIL)
 			MemoryContextDelete(per_table);
@@ -373,22 +373,8 @@ paxos_portable_suspects(void)
 	return all_suspects(NULL);
 }
 
-/* Is it that table, or the copy of it in a trial?  The table is not locked, and can have been dropped. */
 static bool
-stands_for(Oid relid, Oid table)
-{
-	ObjectAddress schema = {NamespaceRelationId, get_rel_namespace(relid), 0};
-	const char *name = get_rel_name(table);
-
-	return relid == table ||
-		   (name != NULL && strcmp(get_rel_name(relid), name) == 0 &&
-			schema.objectId ==
-				get_namespace_oid(paxos_copy_schema(get_rel_namespace(table)), true) &&
-			paxos_object_owner(&schema) == BOOTSTRAP_SUPERUSERID);
-}
-
-static bool
-stands_already(const PaxosSuspect *new, List *old)
+stands_already(const PaxosSuspect *new, const List *old)
 {
 	ListCell *lc;
 
@@ -397,7 +383,7 @@ stands_already(const PaxosSuspect *new, List *old)
 		const PaxosSuspect *s = lfirst(lc);
 
 		if (strcmp(s->kind, new->kind) == 0 && strcmp(s->name, new->name) == 0 &&
-			strcmp(s->expression, new->expression) == 0 && stands_for(new->relid, s->relid))
+			strcmp(s->expression, new->expression) == 0 && new->relid == s->relid)
 			return true;
 	}
 	return false;
@@ -440,13 +426,11 @@ check_origin_only_columns(Oid relid)
 }
 
 void
-paxos_portable_check_table(Oid relid)
+paxos_portable_check_table(Oid relid, const List *old)
 {
-	List *found = suspects_of(relid); /* made in this transaction */
-	List *old = found != NIL ? paxos_portable_suspects() : NIL;
 	ListCell *lc;
 
-	foreach (lc, found)
+	foreach (lc, paxos_portable_suspects_of(relid))
 	{
 		const PaxosSuspect *s = lfirst(lc);
 

@@ -16,9 +16,10 @@ extern const char *paxos_portable_row_trouble(Relation rel);
 
 /*
  * 0A000 if a table on trial has got a definition from which nodes would store different
- * values, or accept different rows; what the table that it is a copy of has already may stay.
+ * values, or accept different rows; what it had before, 'old', may stay.
  */
-extern void paxos_portable_check_table(Oid relid);
+extern void paxos_portable_check_table(Oid relid, const List *old);
+extern List *paxos_portable_suspects_of(Oid relid);
 
 /* The same for the constraints of a domain that tables use. */
 extern void paxos_portable_check_domain(Oid domain);

@@ -341,20 +341,13 @@ deparse_for(Relation rel, Node *expr)
 	return deparse_expression(expr, context, false, false);
 }
 
-void
-paxos_refuse_trial_names(const char *text)
-{
-	if (strstr(text, paxos_scratch_name("trial")) != NULL)
-		paxos_ddl_not_supported("an expression that names its own table, or a part of it,", NULL);
-}
-
 char *
 paxos_deparse_expression(Relation rel, Node *expr)
 {
 	char *text = deparse_for(rel, expr);
 
 	paxos_reparse_check_fields(expr);
-	paxos_refuse_trial_names(text);
+
 	return text;
 }
 
@@ -631,8 +624,9 @@ paxos_deparse_identity(StringInfo out, Relation rel, AttrNumber attnum, bool spr
 	appendStringInfoString(out, s->seqcycle ? " CYCLE)" : ")");
 }
 
-static void
-deparse_column(StringInfo out, Relation rel, AttrNumber attnum, bool spread, const char *instead)
+void
+paxos_deparse_column(StringInfo out, Relation rel, AttrNumber attnum, bool spread,
+					 const char *instead)
 {
 	Form_pg_attribute att = TupleDescAttr(RelationGetDescr(rel), attnum - 1);
 	const char *name = NameStr(att->attname);
@@ -682,17 +676,7 @@ deparse_column(StringInfo out, Relation rel, AttrNumber attnum, bool spread, con
 		appendStringInfoString(out, " NOT NULL");
 }
 
-void
-paxos_deparse_column(StringInfo out, Relation rel, AttrNumber attnum, bool spread,
-					 const char *instead)
-{
-	int start = out->len;
-
-	deparse_column(out, rel, attnum, spread, instead);
-	paxos_refuse_trial_names(out->data + start);
-}
-
-/* CREATE TABLE makes them in this order, whatever was said: so a copy has it too. */
+/* CREATE TABLE makes them in this order, whatever was said. */
 static int
 constraint_rank(char type)
 {
@@ -879,7 +863,7 @@ paxos_deparse_table(Oid relid, const char *schema, bool if_not_exists, bool spre
 		if (att->attisdropped)
 			appendStringInfo(&out, "%s integer", quote_identifier(NameStr(att->attname)));
 		else
-			deparse_column(&out, rel, att->attnum, spread, NULL);
+			paxos_deparse_column(&out, rel, att->attnum, spread, NULL);
 	}
 
 	/* Constraints with their names, which another node might choose otherwise,

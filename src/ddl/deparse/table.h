@@ -121,7 +121,4 @@ extern char *paxos_ddl_next_value(Oid relid, AttrNumber attnum, Oid sequence);
 /* The names that a table takes in its schema; not of sequences, which give way. */
 extern List *paxos_ddl_names_taken(Oid relid);
 
-/* Raises 0A000 if the text names a trial's copy of a table, or a part of that.  No node will have them. */
-extern void paxos_refuse_trial_names(const char *text);
-
 #endif /* PAXOS_DDL_DEPARSE_TABLE_H */

@@ -53,6 +53,9 @@
 #include "values/expression_rules.h"
 #include "values/position.h"
 #include "values/value_text.h"
+#include "ddl/catalog/cascade.h"
+#include "indexes/pending.h"
+#include "base/address_list.h"
 
 void
 paxos_ddl_not_supported(const char *what, const char *hint)
@@ -161,49 +164,8 @@ need_collations_within(PaxosDdlOp *op, Oid row_type)
 	}
 }
 
-/*
- * Everything that a new table (or index) consists of or refers to, by
- * pg_depend; pinned objects, that is all of PostgreSQL's own, do not appear
- * there.
- */
-typedef struct Parts
-{
-	ObjectAddresses *list;
-	ObjectAddress *at; /* the same, in the order found */
-	int n;
-	int room;
-} Parts;
-
 static bool
-part_known(const Parts *parts, Oid class_id, Oid object_id)
-{
-	for (int i = 0; i < parts->n; i++)
-	{
-		if (parts->at[i].classId == class_id && parts->at[i].objectId == object_id)
-			return true;
-	}
-	return false;
-}
-
-static void
-part_add(Parts *parts, Oid class_id, Oid object_id)
-{
-	if (part_known(parts, class_id, object_id))
-		return;
-	if (parts->n == parts->room)
-	{
-		parts->room = parts->room == 0 ? 32 : parts->room * 2;
-		if (parts->at == NULL)
-			parts->at = palloc_array(ObjectAddress, parts->room);
-		else
-			parts->at = repalloc_array(parts->at, ObjectAddress, parts->room);
-	}
-	ObjectAddressSet(parts->at[parts->n], class_id, object_id);
-	parts->n++;
-}
-
-static bool
-is_plain_default(Form_pg_depend d)
+is_plain_default(const FormData_pg_depend *d)
 {
 	ObjectAddress column;
 
@@ -227,42 +189,23 @@ is_attribute(const ObjectAddress *object)
 		   get_rel_relkind(object->objectId) == RELKIND_COMPOSITE_TYPE;
 }
 
-static Oid
-table_of_constraint(Oid constraint)
+/* 0 for anything but a constraint. */
+static char
+constraint_type(Oid class_id, Oid object_id)
 {
-	HeapTuple tuple = SearchSysCache1(CONSTROID, ObjectIdGetDatum(constraint));
-	Oid table = InvalidOid;
+	HeapTuple tuple = class_id == ConstraintRelationId
+						  ? SearchSysCacheCopy1(CONSTROID, ObjectIdGetDatum(object_id))
+						  : NULL;
 
-	if (HeapTupleIsValid(tuple))
-	{
-		table = ((Form_pg_constraint) GETSTRUCT(tuple))->conrelid;
-		ReleaseSysCache(tuple);
-	}
-	return table;
+	return tuple != NULL ? ((Form_pg_constraint) GETSTRUCT(tuple))->contype : '\0';
 }
 
+/* Is it a partitioned table above this one, or a part of that? */
 static bool
-is_check(Oid constraint)
+is_above(const FormData_pg_depend *d, Oid table)
 {
-	HeapTuple tuple = SearchSysCacheCopy1(CONSTROID, ObjectIdGetDatum(constraint));
-
-	return tuple != NULL && ((Form_pg_constraint) GETSTRUCT(tuple))->contype == CONSTRAINT_CHECK;
-}
-
-/* Is it a part of this consensus table, or of one above it? */
-static bool
-belongs_to(const Form_pg_depend d, Oid table)
-{
-	Oid owner = InvalidOid;
-
-	if (!OidIsValid(table))
-		return false;
-	if (d->refclassid == RelationRelationId)
-		owner = paxos_consensus_owner(d->refobjid);
-	else if (d->refclassid == ConstraintRelationId)
-		owner = table_of_constraint(d->refobjid);
-	return owner == table || (OidIsValid(owner) && get_rel_relispartition(table) &&
-							  list_member_oid(get_partition_ancestors(table), owner));
+	return d->refclassid == RelationRelationId && get_rel_relispartition(table) &&
+		   list_member_oid(get_partition_ancestors(table), paxos_consensus_owner(d->refobjid));
 }
 
 /* Every node prepares the constraints of a new column's domain, for which their functions must be as they were tried. */
@@ -308,7 +251,7 @@ check_reference(const FormData_pg_depend *d, const char *table)
 {
 	ObjectAddress used = {d->refclassid, d->refobjid, 0};
 	bool in_default = d->classid == AttrDefaultRelationId;
-	bool in_check = d->classid == ConstraintRelationId && is_check(d->objid);
+	bool in_check = constraint_type(d->classid, d->objid) == CONSTRAINT_CHECK;
 
 	if (d->deptype != DEPENDENCY_NORMAL || d->refobjsubid != 0)
 		return;
@@ -370,156 +313,168 @@ check_column_types(Oid relid)
 	table_close(rel, NoLock);
 }
 
-void
-paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, Oid parent)
+/* The others have statements of their own, which check them. */
+static bool
+is_in_definition(const ObjectAddress *part)
 {
-	Relation depend = table_open(DependRelationId, AccessShareLock);
-	Parts parts = {0};
+	char type = constraint_type(part->classId, part->objectId);
 
-	part_add(&parts, RelationRelationId, relid);
+	if (part->classId == RelationRelationId)
+		return !paxos_index_is_pending(part->objectId) &&
+			   paxos_object_id(part->classId, part->objectId) == 0;
+	if (part->classId == ConstraintRelationId)
+		return type != CONSTRAINT_FOREIGN && type != CONSTRAINT_TRIGGER;
+	return part->classId == TypeRelationId || part->classId == AttrDefaultRelationId;
+}
 
-	/* What depends on the new relation belongs to it: nothing else can yet. */
-	for (int i = 0; i < parts.n; i++)
+/* Returns false if it is no replicated object that a table can use there. */
+static bool
+need_replicated(PaxosDdlOp *op, const FormData_pg_depend *d)
+{
+	ObjectAddress other = {d->refclassid, d->refobjid, d->refobjsubid};
+	ObjectAddress object;
+	int64 altered;
+	int64 id;
+
+	if (paxos_object_place(&other, &id) != PAXOS_PLACE_OBJECT ||
+		(d->refclassid == RelationRelationId && !is_attribute(&other) &&
+		 !(is_sequence(&other) && is_plain_default(d))))
+		return false;
+
+	/* A snapshot creates it after the tables, and then sets the defaults that call it. */
+	if (paxos_object_of_id(id, &object, &altered) && paxos_object_late(&object) &&
+		(d->refclassid != ProcedureRelationId || !is_plain_default(d)))
+		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("%s cannot be used by a consensus table",
+							   getObjectDescription(&other, false)),
+						errdetail("It refers to a consensus table itself.")));
+	paxos_object_need_use(op, id);
+	if (d->refclassid == TypeRelationId && paxos_type_is_origin_only(d->refobjid))
+		need_all(op, id);
+	return true;
+}
+
+/* A dependency on something outside of the table and its hierarchy. */
+static void
+need_other(PaxosDdlOp *op, const FormData_pg_depend *d)
+{
+	ObjectAddress other = {d->refclassid, d->refobjid, d->refobjsubid};
+	Oid extension;
+	int64 id;
+
+	if (need_replicated(op, d) || d->refclassid == NamespaceRelationId)
+		return;
+
+	/* A member could have the library without the script that makes the function. */
+	if (d->refclassid == ProcedureRelationId && paxos_is_position(d->refobjid) &&
+		is_plain_default(d))
 	{
-		ScanKeyData key[2];
-		SysScanDesc scan;
-		HeapTuple tuple;
-
-		ScanKeyInit(&key[0], Anum_pg_depend_refclassid, BTEqualStrategyNumber, F_OIDEQ,
-					ObjectIdGetDatum(parts.at[i].classId));
-		ScanKeyInit(&key[1], Anum_pg_depend_refobjid, BTEqualStrategyNumber, F_OIDEQ,
-					ObjectIdGetDatum(parts.at[i].objectId));
-		scan = systable_beginscan(depend, DependReferenceIndexId, true, NULL, 2, key);
-		while (HeapTupleIsValid(tuple = systable_getnext(scan)))
-		{
-			Form_pg_depend d = (Form_pg_depend) GETSTRUCT(tuple);
-
-			part_add(&parts, d->classid, d->objid);
-		}
-		systable_endscan(scan);
+		op->extensions = list_append_unique_oid(op->extensions,
+												getExtensionOfObject(d->refclassid, d->refobjid));
+		return;
 	}
+	if (!is_sequence(&other) && paxos_object_place(&other, &id) == PAXOS_PLACE_TABLE)
+		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("%s cannot be used by a consensus table",
+							   getObjectDescription(&other, false)),
+						errdetail("A node that joins the cluster creates each table by itself."),
+						errhint("Use it in the body of a function instead.")));
+	extension = paxos_extension_of(d->refclassid, d->refobjid);
+	if (!OidIsValid(extension) || !paxos_extension_trusted(d->refclassid, d->refobjid))
+		paxos_ddl_refuse_local(&other);
+	op->extensions = list_append_unique_oid(op->extensions, extension);
+}
 
-	for (int i = 0; i < parts.n; i++)
+void
+paxos_ddl_refuse_local(const ObjectAddress *other)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("%s cannot be used by a consensus table", getObjectDescription(other, false)),
+			 errdetail("It is local to this node."),
+			 is_sequence(other)
+				 ? errhint("Make the column serial or an identity, create the sequence with "
+						   "paxos.ddl = 'all', or attach it to the column with ALTER "
+						   "SEQUENCE ... OWNED BY.")
+			 : OidIsValid(paxos_extension_of(other->classId, other->objectId))
+				 ? paxos_extension_errhint_owner()
+				 : errhint("Use objects that are built in, replicated, or part of an "
+						   "extension.  Types and functions are replicated with paxos.ddl = "
+						   "'all', and other objects in a replicated database.")));
+}
+
+/*
+ * A table that exists keeps what a conversion has brought: its extension, and defaults from the sequences of other
+ * columns.  New defaults are checked when they are written down (ddl/origin/alter_clauses.c).
+ */
+static bool
+may_stay(const FormData_pg_depend *d)
+{
+	return d->deptype != DEPENDENCY_NORMAL ||
+		   (is_plain_default(d) && is_sequence(&(ObjectAddress){d->refclassid, d->refobjid, 0}) &&
+			OidIsValid(paxos_consensus_owner(d->refobjid)));
+}
+
+static void
+check_dependency(PaxosDdlOp *op, const FormData_pg_depend *d, Oid relid, const List *parts)
+{
+	/* What initdb makes is everywhere, such as text search in English. */
+	if (paxos_ddl_need_collation(op, d->refclassid, d->refobjid) ||
+		d->refobjid < FirstNormalObjectId || d->refclassid == AccessMethodRelationId ||
+		is_inheritance(d) || (may_stay(d) && paxos_table_id(relid) != 0))
+		return;
+	if (paxos_has_address(parts, d->refclassid, d->refobjid))
+		check_reference(d, "its own table");
+	else if (is_above(d, relid))
+		check_reference(d, "the partitioned table");
+	else if (d->deptype != DEPENDENCY_PARTITION_PRI)
+		need_other(op, d);
+}
+
+static void
+check_index(PaxosDdlOp *op, const ObjectAddress *index)
+{
+	refuse_whole_row(index, "an index");
+	paxos_check_key_types(index->objectId);
+	op->runs_code |= owner_lacks_execute(index);
+}
+
+void
+paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, const List *suspects)
+{
+	List *parts = paxos_table_parts(relid);
+	ListCell *lc;
+	ListCell *ld;
+
+	foreach (lc, parts)
 	{
-		ScanKeyData key[2];
-		SysScanDesc scan;
-		HeapTuple tuple;
-
-		/* looked at when it was made (ddl/origin/policy.c), or when that of the parent was (ddl/origin/trigger.c) */
-		if (parts.at[i].classId == PolicyRelationId || parts.at[i].classId == TriggerRelationId)
-			continue;
-		paxos_reparse_check_names(parts.at[i].classId, parts.at[i].objectId);
-		ScanKeyInit(&key[0], Anum_pg_depend_classid, BTEqualStrategyNumber, F_OIDEQ,
-					ObjectIdGetDatum(parts.at[i].classId));
-		ScanKeyInit(&key[1], Anum_pg_depend_objid, BTEqualStrategyNumber, F_OIDEQ,
-					ObjectIdGetDatum(parts.at[i].objectId));
-		scan = systable_beginscan(depend, DependDependerIndexId, true, NULL, 2, key);
-		while (HeapTupleIsValid(tuple = systable_getnext(scan)))
-		{
-			Form_pg_depend d = (Form_pg_depend) GETSTRUCT(tuple);
-			ObjectAddress other;
-			Oid extension;
-			int64 id;
-
-			/* what else initdb makes is everywhere (text search in English) */
-			if (paxos_ddl_need_collation(op, d->refclassid, d->refobjid) ||
-				d->refobjid < FirstNormalObjectId)
-				continue;
-			if (part_known(&parts, d->refclassid, d->refobjid))
-				check_reference(d, "its own table");
-			else if (belongs_to(d, parent))
-				check_reference(d, "the partitioned table");
-			if (d->refclassid == AccessMethodRelationId ||
-				part_known(&parts, d->refclassid, d->refobjid) || belongs_to(d, parent) ||
-				is_inheritance(d))
-				continue;
-			ObjectAddressSubSet(other, d->refclassid, d->refobjid, d->refobjsubid);
-			if (paxos_object_place(&other, &id) == PAXOS_PLACE_OBJECT &&
-				(d->refclassid != RelationRelationId || is_attribute(&other) ||
-				 (is_sequence(&other) && is_plain_default(d))))
-			{
-				ObjectAddress object;
-				int64 altered;
-				bool late = paxos_object_of_id(id, &object, &altered) && paxos_object_late(&object);
-
-				/* A snapshot creates it after the tables, and then sets the defaults that call it. */
-				if (late && (d->refclassid != ProcedureRelationId || !is_plain_default(d)))
-					ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-									errmsg("%s cannot be used by a consensus table",
-										   getObjectDescription(&other, false)),
-									errdetail("It refers to a consensus table itself.")));
-				paxos_object_need_use(op, id);
-				if (d->refclassid == TypeRelationId && paxos_type_is_origin_only(d->refobjid))
-					need_all(op, id);
-				continue;
-			}
-			if (d->refclassid == NamespaceRelationId)
-				continue;
-			if (d->refclassid == ProcedureRelationId && paxos_is_position(d->refobjid) &&
-				is_plain_default(d))
-			{
-				/* a member could have the library without the script that makes the function */
-				op->extensions = list_append_unique_oid(
-					op->extensions, getExtensionOfObject(d->refclassid, d->refobjid));
-				continue;
-			}
-			if (!is_sequence(&other) && paxos_object_place(&other, &id) == PAXOS_PLACE_TABLE)
-				ereport(ERROR,
-						(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						 errmsg("%s cannot be used by a consensus table",
-								getObjectDescription(&other, false)),
-						 errdetail("A node that joins the cluster creates each table by itself."),
-						 errhint("Use it in the body of a function instead.")));
-			extension = paxos_extension_of(d->refclassid, d->refobjid);
-			if (OidIsValid(extension) && paxos_extension_trusted(d->refclassid, d->refobjid))
-			{
-				op->extensions = list_append_unique_oid(op->extensions, extension);
-				continue;
-			}
-			ereport(
-				ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("%s cannot be used by a consensus table",
-						getObjectDescription(&other, false)),
-				 errdetail("It is local to this node."),
-				 is_sequence(&other)
-					 ? errhint("Make the column serial or an identity, create the sequence with "
-							   "paxos.ddl = 'all', or attach it to the column with ALTER "
-							   "SEQUENCE ... OWNED BY.")
-				 : OidIsValid(extension)
-					 ? paxos_extension_errhint_owner()
-					 : errhint("Use objects that are built in, replicated, or part of an "
-							   "extension.  Types and functions are replicated with paxos.ddl = "
-							   "'all', and other objects in a replicated database.")));
-		}
-		systable_endscan(scan);
+		if (!is_in_definition(lfirst(lc)))
+			parts = foreach_delete_current (parts, lc);
 	}
-	table_close(depend, AccessShareLock);
-
-	for (int i = 0; i < parts.n; i++)
+	foreach (lc, parts)
 	{
-		char kind = parts.at[i].classId == RelationRelationId
-						? get_rel_relkind(parts.at[i].objectId)
-						: '\0';
+		const ObjectAddress *part = lfirst(lc);
 
-		if (parts.at[i].classId != PolicyRelationId && parts.at[i].classId != TriggerRelationId)
-			paxos_reparse_check_calls(&parts.at[i]);
+		paxos_reparse_check_names(part->classId, part->objectId);
+		foreach (ld, paxos_dependencies_of(part))
+			check_dependency(op, lfirst(ld), relid, parts);
+	}
+	foreach (lc, parts)
+	{
+		const ObjectAddress *part = lfirst(lc);
+		char kind = part->classId == RelationRelationId ? get_rel_relkind(part->objectId) : '\0';
+
+		paxos_reparse_check_calls(part);
 		if (kind == RELKIND_INDEX || kind == RELKIND_PARTITIONED_INDEX)
-		{
-			refuse_whole_row(&parts.at[i], "an index");
-			paxos_check_key_types(parts.at[i].objectId);
-			op->runs_code |= owner_lacks_execute(&parts.at[i]);
-		}
-		if (kind == RELKIND_PARTITIONED_TABLE)
-			refuse_whole_row(&parts.at[i], "a partition key");
-		if (kind != RELKIND_RELATION && kind != RELKIND_PARTITIONED_TABLE)
-			continue;
-		paxos_ddl_check_column_names(parts.at[i].objectId);
-		need_collations_within(op, get_rel_type_id(parts.at[i].objectId));
-		paxos_origin_only_check_domains(parts.at[i].objectId);
-		check_column_types(parts.at[i].objectId);
-		paxos_code_check_table(op, parts.at[i].objectId);
-		paxos_portable_check_table(parts.at[i].objectId);
-		op->may_take_long |= paxos_portable_table_takes_long(parts.at[i].objectId);
+			check_index(op, part);
+		else if (kind == RELKIND_PARTITIONED_TABLE)
+			refuse_whole_row(part, "a partition key");
 	}
+	paxos_ddl_check_column_names(relid);
+	need_collations_within(op, get_rel_type_id(relid));
+	paxos_origin_only_check_domains(relid);
+	check_column_types(relid);
+	paxos_code_check_table(op, relid);
+	paxos_portable_check_table(relid, suspects);
+	op->may_take_long |= paxos_portable_table_takes_long(relid);
 }

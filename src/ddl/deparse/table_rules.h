@@ -27,10 +27,10 @@ extern bool paxos_ddl_need_object(PaxosDdlOp *op, const ObjectAddress *other);
 extern void paxos_ddl_check_column_name(const char *name);
 extern void paxos_ddl_check_column_names(Oid relid);
 
-/*
- * 0A000 for what a table must not refer to; the objects it refers to are noted in 'op'.
- * parent: the consensus table that it is a partition of, and so depends on.
- */
-extern void paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, Oid parent);
+/* 0A000 for what the table must not refer to.  The objects that it refers to are noted in 'op'.  'suspects': see ddl/deparse/suspect.h. */
+extern void paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, const List *suspects);
+
+/* That error for an object of this node alone. */
+extern void paxos_ddl_refuse_local(const ObjectAddress *other) pg_attribute_noreturn();
 
 #endif /* PAXOS_DDL_DEPARSE_TABLE_RULES_H */

@@ -11,10 +11,8 @@
  * (ddl/origin/rewrite.c); what is done at the slot
  * (ddl/apply/alter.c).
  *
- * ALTER TABLE is tried on an empty copy of the table, with its constraints and indexes
- * under their own names, in a schema that exists only in the trial: to try it on the table
- * would rewrite or scan it twice and keep the learner out meanwhile, which would
- * end us.  Each clause is then written down anew.
+ * PostgreSQL executes the statement in a trial, on the table itself: it checks it, and chooses the names.  Each
+ * clause is then written down anew.
  *
  * The statement carries the number of the last change of the table's definition, and is
  * carried out on no other (ddl/apply/definition.c): if somebody was quicker, we begin again, and
@@ -24,6 +22,7 @@
  */
 #include "postgres.h"
 
+#include "commands/tablecmds.h"
 #include "access/genam.h"
 #include "access/reloptions.h"
 #include "access/table.h"
@@ -73,10 +72,7 @@
 #include "ddl/origin/split_table.h"
 #include "ddl/origin/statement.h"
 #include "ddl/origin/validate.h"
-#include "ddl/trial/copy.h"
-#include "ddl/trial/copy_names.h"
 #include "ddl/trial/rehearse.h"
-#include "ddl/trial/row_overload.h"
 #include "ddl/trial/scratch_name.h"
 #include "ddl/trial/trial.h"
 #include "indexes/partitioned.h"
@@ -87,66 +83,12 @@
 #include "tables/foreign_key.h"
 #include "tables/inheritance.h"
 #include "tables/table.h"
+#include "base/subtransaction.h"
 
 /* ------------------------------------------------------------------
  * ALTER TABLE
  * ------------------------------------------------------------------
  */
-
-/* Its trigger on the copy is missing: said at the slot, this would be no answer of every build. */
-static void
-check_triggers_use(Oid table, const AlterTableCmd *cmd)
-{
-	AttrNumber attnum = get_attnum(table, cmd->name);
-	Relation depend = table_open(DependRelationId, AccessShareLock);
-	ScanKeyData key[3];
-	SysScanDesc scan;
-	HeapTuple tuple;
-
-	ScanKeyInit(&key[0], Anum_pg_depend_refclassid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(RelationRelationId));
-	ScanKeyInit(&key[1], Anum_pg_depend_refobjid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(table));
-	ScanKeyInit(&key[2], Anum_pg_depend_refobjsubid, BTEqualStrategyNumber, F_INT4EQ,
-				Int32GetDatum(attnum));
-	scan = systable_beginscan(depend, DependReferenceIndexId, true, NULL, 3, key);
-	while (attnum != InvalidAttrNumber && HeapTupleIsValid(tuple = systable_getnext(scan)))
-	{
-		Form_pg_depend d = (Form_pg_depend) GETSTRUCT(tuple);
-		ObjectAddress trigger;
-
-		if (d->classid != TriggerRelationId)
-			continue;
-		ObjectAddressSet(trigger, TriggerRelationId, d->objid);
-		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("cannot alter type of a column used in a trigger definition"),
-						errdetail("%s depends on column \"%s\"",
-								  getObjectDescription(&trigger, false), cmd->name)));
-	}
-	systable_endscan(scan);
-	table_close(depend, AccessShareLock);
-}
-
-/* The copy has no foreign keys or constraint triggers: one that PostgreSQL refuses to validate is found here. */
-static void
-check_validation(Oid table, const char *name)
-{
-	Oid constraint = get_relation_constraint_oid(table, name, true);
-	HeapTuple tuple = SearchSysCache1(CONSTROID, ObjectIdGetDatum(constraint));
-
-	if (!HeapTupleIsValid(tuple))
-		return;
-	if (((Form_pg_constraint) GETSTRUCT(tuple))->contype == CONSTRAINT_TRIGGER)
-		ereport(
-			ERROR,
-			(errcode(ERRCODE_WRONG_OBJECT_TYPE),
-			 errmsg("constraint \"%s\" of relation \"%s\" is not a foreign key or check constraint",
-					name, get_rel_name(table))));
-	if (!PaxosEnforced((Form_pg_constraint) GETSTRUCT(tuple)))
-		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("cannot validate NOT ENFORCED constraint")));
-	ReleaseSysCache(tuple);
-}
 
 /* PostgreSQL does that only if there is a TOAST table.  A node has one for a dropped column, unless it has joined since. */
 static void
@@ -168,65 +110,6 @@ check_toast_options(List *options)
 		transformRelOptions((Datum) 0, of_toast, "toast", (void *) namespaces, false, false), true);
 }
 
-/* Refuse what is not for us, before anything is tried. */
-static void
-check_clause(const PaxosAlter *s, AlterTableCmd *cmd)
-{
-	switch (cmd->subtype)
-	{
-		case AT_AddColumn:
-			paxos_ddl_check_constraint_clauses(
-				paxos_fkey_leave_out(castNode(ColumnDef, cmd->def)->constraints));
-			break;
-		case AT_AddConstraint:
-			paxos_ddl_check_constraint_clauses(paxos_fkey_leave_out(list_make1(cmd->def)));
-			break;
-		case AT_ColumnDefault:
-		case AT_DropNotNull:
-		case AT_SetNotNull:
-		case AT_DropExpression:
-		case AT_SetStatistics:
-		case AT_SetOptions:
-		case AT_ResetOptions:
-		case AT_SetStorage:
-		case AT_SetCompression:
-		case AT_DropColumn:
-		case AT_DropConstraint:
-		case AT_AlterColumnType:
-		case AT_ResetRelOptions:
-		case AT_AddIdentity:
-		case AT_SetIdentity:
-		case AT_DropIdentity:
-		case AT_ChangeOwner:
-		case AT_ReplicaIdentity:
-		case AT_ClusterOn:
-		case AT_DropCluster:
-		case AT_DropOids:
-		case AT_EnableRowSecurity:
-		case AT_DisableRowSecurity:
-		case AT_ForceRowSecurity:
-		case AT_NoForceRowSecurity:
-		case AT_AddOf:
-		case AT_DropOf:
-			break;
-		case AT_SetRelOptions:
-			check_toast_options((List *) cmd->def);
-			break;
-		case AT_ValidateConstraint:
-			check_validation(s->table, cmd->name);
-			break;
-		case AT_SetAccessMethod:
-			paxos_refuse(s->table, "SET ACCESS METHOD together with other clauses",
-						 "Use a separate statement.");
-		case AT_DetachPartitionFinalize:
-			paxos_refuse(s->table, "DETACH PARTITION ... FINALIZE", NULL);
-		default:
-			paxos_refuse(s->table, "this form of ALTER TABLE", NULL);
-	}
-	if (cmd->subtype == AT_SetStatistics && cmd->name == NULL)
-		paxos_refuse(s->table, "SET STATISTICS by column number", NULL);
-}
-
 /* By these a conversion of values may come out otherwise. */
 static void
 send_settings(PaxosAlter *s)
@@ -243,6 +126,25 @@ send_settings(PaxosAlter *s)
 	}
 }
 
+/* What a trial cannot find out, or must not do. */
+static void
+check_clause(PaxosAlter *s, const AlterTableCmd *cmd)
+{
+	if (cmd->subtype == AT_AddColumn)
+		paxos_ddl_check_constraint_clauses(castNode(ColumnDef, cmd->def)->constraints);
+	else if (cmd->subtype == AT_AddConstraint)
+		paxos_ddl_check_constraint_clauses(list_make1(cmd->def));
+	else if (cmd->subtype == AT_SetRelOptions)
+		check_toast_options((List *) cmd->def);
+	else if (cmd->subtype == AT_ValidateConstraint)
+		paxos_fkey_refuse_derived(s->table, cmd->name);
+	else if (cmd->subtype == AT_AlterColumnType)
+		send_settings(s);
+	else if (cmd->subtype == AT_SetAccessMethod)
+		paxos_refuse(s->table, "SET ACCESS METHOD together with other clauses",
+					 "Use a separate statement.");
+}
+
 /* It is executed as the owner, who may have fewer privileges than a member who issues it. */
 static void
 check_owner_may_create(PaxosAlter *s)
@@ -255,84 +157,86 @@ check_owner_may_create(PaxosAlter *s)
 								  s->op.owner, s->creates_index ? "an index" : "a sequence")));
 }
 
-/* The copy has none: they are tried when all else has been written down. */
-static void
-try_foreign_keys(List *tables, List *cmds)
+typedef struct Clauses
 {
-	PaxosPowers before = paxos_take_powers();
-	int nest_level = paxos_deparse_begin();
-	ListCell *lc;
+	PaxosAlter *s;
+	AlterTableStmt *stmt;
+	char **using;
+} Clauses;
 
-	foreach (lc, tables)
-		paxos_fkey_try(lfirst_oid(lc), paxos_copy_of(lfirst_oid(lc)), cmds);
-	AtEOXact_GUC(true, nest_level);
-	paxos_give_back(before);
+static void
+prepare_clauses(void *arg)
+{
+	Clauses *clauses = arg;
+
+	clauses->using = paxos_alter_prepare(clauses->s, clauses->stmt->cmds);
 }
 
-/* Try it on a copy, and write down what is to be sent. */
-static void
-try_alter(PaxosAlter *s, AlterTableStmt *stmt)
+/* Executes the statement, and writes it to s->sql.  Returns the statements that add its foreign keys. */
+static char *
+execute_clauses(PaxosAlter *s, PaxosUtility *u, AlterTableStmt *stmt, List *below)
 {
-	PaxosUtility trial_u = *s->u;
-	AlterTableStmt *changed;
-	char *schema = paxos_copy_schema(s->nsp);
-	bool keys = paxos_fkey_among(stmt);
+	Clauses clauses = {s, stmt};
+	List *around = paxos_tree_with_above(below);
+	List *suspects = paxos_tree_suspects(around);
+	ErrorData *error = paxos_catch_error(prepare_clauses, &clauses);
+	int nest_level = NewGUCNestLevel();
+	char *foreign_keys;
 
-	trial_u.pstmt = copyObject(s->u->pstmt);
-	trial_u.read_only_tree = false;
-	changed = copyObject(stmt);
-	trial_u.pstmt->utilityStmt = (Node *) changed;
-	changed->relation = makeRangeVar(schema, s->name, -1);
-	changed->relation->inh = stmt->relation->inh;
+	paxos_fkey_make_way(stmt, s->table);
+	stmt->relation->schemaname = s->schema;
+	s->effect = paxos_ddl_try_as_owner(&s->op, u, s->owner);
+	if (error != NULL) /* PostgreSQL's own errors come first */
+		ReThrowError(error);
 
+	/* Defaults get the session's search path, whatever their functions have set in the trial. */
+	AtEOXact_GUC(false, nest_level);
+	paxos_rewrite_guard_trial(below, paxos_alter_compute_defaults, s);
+	foreign_keys = paxos_deparse_fkey_clauses(s, stmt, below);
+	paxos_deparse_alter(s, stmt, clauses.using, below);
+	paxos_tree_check(&s->op, around, suspects);
+	return foreign_keys;
+}
+
+static void
+try_clauses(PaxosAlter *s, PaxosUtility *u, void *arg)
+{
+	AlterTableStmt *stmt = copyObject((AlterTableStmt *) arg);
+	char *volatile definition = NULL;
+	char *volatile foreign_keys = NULL;
+	List *below;
+
+	if (paxos_in_tree(s->table))
+		paxos_tree_add(&s->op, s->table, true);
+	below = find_all_inheritors(
+		s->table, stmt->relation->inh ? AlterTableGetLockLevel(stmt->cmds) : AccessShareLock, NULL);
+	u->pstmt->utilityStmt = (Node *) stmt;
 	PAXOS_TRIAL();
 	{
-		List *below = paxos_alter_make_copy(s);
-		Oid copy = paxos_copy_of(s->table);
-		List *indexes = paxos_partition_indexes(below);
-		List *parents = keys ? paxos_fkey_divert_clauses(changed, s->table, copy) : NIL;
-		char *foreign_keys = "";
-		List *before;
-		char **using;
-		int nest_level = paxos_deparse_begin();
-
-		before = paxos_ddl_constraints(copy);
-		AtEOXact_GUC(true, nest_level);
-		paxos_row_overloads_check_alter(stmt, copy);
-		using = paxos_alter_prepare(s, copy, changed->cmds);
-		nest_level = NewGUCNestLevel();
-		paxos_copy_show(s->nsp);
-
-		/* PostgreSQL rejects a user who may not act as the owner. */
-		if (PaxosOwnsRelation(s->table, GetUserId()))
-			paxos_ddl_try_as_owner(&s->op, &trial_u, s->owner);
-		else
-			paxos_utility_next(&trial_u);
-		CommandCounterIncrement();
-
-		/* Defaults get the session's search path, whatever their functions have set in the trial. */
-		AtEOXact_GUC(false, nest_level);
-		paxos_alter_compute_defaults(s, stmt->cmds, copy);
-		paxos_copy_show(s->nsp);
-		if (keys)
-			foreign_keys = paxos_deparse_fkey_clauses(&s->op, s->table, copy, parents);
-		paxos_deparse_alter(s, stmt, copy, using, before, below, indexes);
-		paxos_ddl_check_dependencies(&s->op, paxos_copy_of(paxos_tree_top(s->table)), InvalidOid);
-		(void) paxos_ddl_role_suffices(&s->op);
-		if (s->sql.len > 0 && (s->op.flags & PAXOS_DDL_TREE) == 0)
-		{
-			s->op.sql = s->sql.data;
-			paxos_rehearse_alter(&s->op, s->table, copy);
-		}
-		try_foreign_keys(below, stmt->cmds);
-		if (*foreign_keys != '\0')
-		{
-			s->op.kind = PAXOS_DDL_ALTER_KEYS;
-			s->reads_rows = true;
-			appendStringInfoString(&s->sql, foreign_keys + (s->sql.len > 0 ? 0 : strlen("; ")));
-		}
+		foreign_keys = execute_clauses(s, u, stmt, below);
+		definition = paxos_rehearse_expect(s->table);
 	}
 	PAXOS_END_TRIAL();
+	(void) paxos_ddl_role_suffices(&s->op);
+	s->op.sql = s->sql.data;
+	if (s->sql.len > 0 && (s->op.flags & PAXOS_DDL_TREE) == 0)
+		paxos_rehearse_alter(&s->op, s->table, definition);
+	if (*foreign_keys != '\0')
+	{
+		s->op.kind = PAXOS_DDL_ALTER_KEYS;
+		s->reads_rows_of = s->table;
+		paxos_partition_append(&s->sql, foreign_keys);
+	}
+}
+
+/* For a statement that is sent as it was typed, and that PostgreSQL only has to check. */
+static void
+try_as_typed(PaxosAlter *s, PaxosUtility *u, void *arg)
+{
+	AlterTableStmt *stmt = copyObject((AlterTableStmt *) arg);
+
+	u->pstmt->utilityStmt = (Node *) stmt;
+	paxos_alter_execute(s, u, stmt->relation);
 }
 
 static bool
@@ -341,13 +245,8 @@ alter_owner(PaxosAlter *s, AlterTableStmt *stmt)
 	AlterTableCmd *cmd = linitial_node(AlterTableCmd, stmt->cmds);
 	Oid role = get_rolespec_oid(cmd->newowner, false);
 
-	paxos_ddl_check_owner(s->table);
-	if (!superuser() && role != s->owner)
-	{
-		PaxosCheckCanBecome(role);
-		if (PaxosSchemaAclCheck(s->nsp, role, ACL_CREATE) != ACLCHECK_OK)
-			aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_SCHEMA, s->schema);
-	}
+	if (!paxos_alter_try(s, AccessExclusiveLock, false, try_as_typed, stmt))
+		return false;
 	appendStringInfo(&s->sql, "ALTER TABLE %s OWNER TO %s", paxos_alter_qualified(s),
 					 quote_identifier(GetUserNameFromId(role, false)));
 	paxos_ddl_ask_roles(list_make1(GetUserNameFromId(role, false)));
@@ -453,71 +352,6 @@ set_access_method(PaxosAlter *s, const char *method)
 	return paxos_alter_send(s, CMDTAG_ALTER_TABLE);
 }
 
-/* A child keeps a column that it defines itself, or also has from a parent that does not lose it. */
-static bool
-loses_column(Oid child, const char *column, List *losing)
-{
-	HeapTuple tuple = SearchSysCacheCopyAttName(child, column);
-	List *parents = paxos_parents(child);
-	int n_parents = list_length(parents) - list_length(list_difference_oid(parents, losing));
-
-	return HeapTupleIsValid(tuple) && !((Form_pg_attribute) GETSTRUCT(tuple))->attislocal &&
-		   ((Form_pg_attribute) GETSTRUCT(tuple))->attinhcount == n_parents;
-}
-
-/* The addresses of a column in all tables from which the statement drops it. */
-static List *
-dropped_column(Oid table, const char *column, bool recurse)
-{
-	List *dropped = NIL;
-	List *losing = list_make1_oid(table);
-	ListCell *lc;
-
-	/* grows on the way */
-	for (int i = 0; i < list_length(losing); i++)
-	{
-		Oid relid = list_nth_oid(losing, i);
-		ObjectAddress *object = palloc(sizeof(ObjectAddress));
-
-		ObjectAddressSubSet(*object, RelationRelationId, relid, get_attnum(relid, column));
-		dropped = lappend(dropped, object);
-		foreach (lc, recurse ? find_inheritance_children(relid, NoLock) : NIL)
-		{
-			if (loses_column(lfirst_oid(lc), column, losing))
-				losing = list_append_unique_oid(losing, lfirst_oid(lc));
-		}
-	}
-	return dropped;
-}
-
-/* The columns and constraints that are dropped with CASCADE.  Without it, a dependent object is an error. */
-static List *
-dropped_with_cascade(Oid table, const AlterTableStmt *stmt)
-{
-	List *dropped = NIL;
-	ListCell *lc;
-
-	foreach (lc, stmt->cmds)
-	{
-		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
-		List *objects = NIL;
-
-		if (cmd->behavior != DROP_CASCADE && list_length(stmt->cmds) > 1)
-			continue;
-		if (cmd->subtype == AT_DropColumn && get_attnum(table, cmd->name) > 0)
-			objects = dropped_column(table, cmd->name, stmt->relation->inh);
-		else if (cmd->subtype == AT_DropConstraint &&
-				 OidIsValid(get_relation_constraint_oid(table, cmd->name, true)))
-			objects = paxos_append_address(NIL, ConstraintRelationId,
-										   get_relation_constraint_oid(table, cmd->name, true));
-		if (cmd->behavior == DROP_CASCADE)
-			dropped = list_concat(dropped, objects);
-		else
-			paxos_cascade_restrict(objects);
-	}
-	return dropped;
-}
-
 /* A copy of the statement.  A consensus table is always logged, and in the default tablespace like its indexes. */
 static AlterTableStmt *
 without_storage(const PaxosAlter *s, const AlterTableStmt *stmt, Oid relid)
@@ -543,50 +377,6 @@ without_storage(const PaxosAlter *s, const AlterTableStmt *stmt, Oid relid)
 	return copy;
 }
 
-static bool
-adds_primary_key(const AlterTableCmd *cmd)
-{
-	List *constraints = cmd->subtype == AT_AddColumn ? castNode(ColumnDef, cmd->def)->constraints
-						: cmd->subtype == AT_AddConstraint ? list_make1(cmd->def)
-														   : NIL;
-	ListCell *lc;
-
-	foreach (lc, constraints)
-	{
-		if (lfirst_node(Constraint, lc)->contype == CONSTR_PRIMARY)
-			return true;
-	}
-	return false;
-}
-
-/* If the primary key goes with a column and another one is added, drop it by name.  Its name is then known to be free. */
-static void
-drop_replaced_key(Oid table, AlterTableStmt *stmt)
-{
-	Oid key;
-	Bitmapset *columns = get_primary_key_attnos(table, true, &key);
-	AlterTableCmd *drop = NULL;
-	bool adds = false;
-	ListCell *lc;
-
-	foreach (lc, stmt->cmds)
-	{
-		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
-
-		adds |= adds_primary_key(cmd);
-		if (cmd->subtype == AT_DropColumn &&
-			bms_is_member(get_attnum(table, cmd->name) - FirstLowInvalidHeapAttributeNumber,
-						  columns))
-			drop = cmd;
-	}
-	if (!adds || drop == NULL || paxos_drops_constraint(stmt->cmds, get_constraint_name(key)))
-		return;
-	drop = copyObject(drop);
-	drop->subtype = AT_DropConstraint;
-	drop->name = get_constraint_name(key);
-	stmt->cmds = lcons(drop, stmt->cmds);
-}
-
 /* pg_dump --disable-triggers does that for paxos.kv, too, which can have neither triggers nor foreign keys. */
 static bool
 switches_no_trigger(Oid table, const AlterTableStmt *stmt)
@@ -600,23 +390,21 @@ alter_table(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 {
 	AlterTableCmd *first = linitial_node(AlterTableCmd, stmt->cmds);
 	PaxosAlter s;
-	List *dropped;
-	List *cascade;
 	ListCell *lc;
-	ListCell *lt;
 
-	if (first->subtype == AT_AttachPartition || first->subtype == AT_DetachPartition)
-		return paxos_partition_alter(u, stmt, table);
 	if (switches_no_trigger(table, stmt) || paxos_split_alter_table(u, stmt, table))
 		return true;
-	if (first->subtype == AT_AddInherit || first->subtype == AT_DropInherit)
-		return paxos_inheritance_alter(u, stmt, table);
+
 	if (!paxos_alter_begin(&s, u, table, table, "ALTER TABLE on a consensus table"))
 		return false;
+	if (first->subtype == AT_AttachPartition || first->subtype == AT_DetachPartition)
+		return paxos_partition_alter(&s, stmt);
+	if (first->subtype == AT_AddInherit || first->subtype == AT_DropInherit)
+		return paxos_inheritance_alter(&s);
 	stmt = without_storage(&s, stmt, table);
 	if (stmt->cmds == NIL)
 		return paxos_alter_nothing(&s, CMDTAG_ALTER_TABLE);
-	drop_replaced_key(table, stmt);
+
 	first = linitial_node(AlterTableCmd, stmt->cmds);
 	if (first->subtype == AT_SetAccessMethod && paxos_in_tree(table))
 		paxos_refuse(table, "SET ACCESS METHOD with partitioning or inheritance",
@@ -640,45 +428,29 @@ alter_table(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 		if (OidIsValid(sequence))
 			return paxos_sequence_set_default(&s, first->name, sequence, stmt->relation->inh);
 	}
-	foreach (lc, stmt->cmds)
-		check_clause(&s, lfirst_node(AlterTableCmd, lc));
+	paxos_ddl_check_owner(table);
 	if (first->subtype == AT_ChangeOwner)
 		return alter_owner(&s, stmt);
-	paxos_ddl_check_owner(table);
+	if (paxos_fkey_is_subject(stmt, table))
+		return paxos_fkey_alter(&s, stmt);
 	foreach (lc, stmt->cmds)
-	{
-		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
-
-		if (cmd->def != NULL && (IsA(cmd->def, ColumnDef) || IsA(cmd->def, Constraint)))
-			paxos_copy_remove_schema(cmd->def, s.nsp, s.name);
-		if (cmd->subtype != AT_AlterColumnType)
-			continue;
-		foreach (lt, find_all_inheritors(table, NoLock, NULL))
-			check_triggers_use(lfirst_oid(lt), cmd);
-		paxos_object_check_column(table, cmd->name, false);
-		if (s.op.settings == NULL)
-			send_settings(&s);
-	}
+		check_clause(&s, lfirst_node(AlterTableCmd, lc));
 	s.op.flags |= PAXOS_DDL_AS_OWNER;
 	if (superuser() && !paxos_tree_has_owner(table, s.owner) && paxos_ddl_use_superuser(&s.op))
 		s.owner = GetUserId();
-	try_alter(&s, stmt);
+	if (!paxos_alter_try(&s, AlterTableGetLockLevel(stmt->cmds), true, try_clauses, stmt))
+		return false;
 	if (s.sql.len == 0)
 		return paxos_alter_nothing(&s, CMDTAG_ALTER_TABLE);
 	check_owner_may_create(&s);
 	if (s.creates_index || s.creates_sequence)
 		paxos_alter_ask_members(&s, s.nsp, s.names);
-	paxos_partition_ask(&s.op, s.partition_names);
+
 	paxos_tree_check_owners(&s.op, s.owner);
-	dropped = dropped_with_cascade(table, stmt);
-	cascade = paxos_cascade_from(dropped);
-	paxos_tree_add_cascade(&s.op, dropped);
+	paxos_tree_add_dropped(&s.op, s.effect);
 	paxos_validate_here(&s, stmt);
-	if (paxos_alter_needs_origin(&s) ? !paxos_alter_rewrite(&s, stmt)
-									 : !paxos_alter_send(&s, CMDTAG_ALTER_TABLE))
-		return false;
-	paxos_cascade_notice(cascade);
-	return true;
+	return paxos_alter_needs_origin(&s) ? paxos_alter_rewrite(&s, stmt)
+										: paxos_alter_send(&s, CMDTAG_ALTER_TABLE);
 }
 
 /* ------------------------------------------------------------------
@@ -686,50 +458,24 @@ alter_table(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
  * ------------------------------------------------------------------
  */
 
-/* As PostgreSQL does when it is carried out; there it would hold up every node. */
-static void
-check_index_statistics(Oid index, const AlterTableCmd *cmd)
-{
-	Relation rel = index_open(index, AccessShareLock);
-
-	if (cmd->num < 1 || cmd->num > RelationGetNumberOfAttributes(rel))
-		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_COLUMN),
-						errmsg("column number %d of relation \"%s\" does not exist", cmd->num,
-							   RelationGetRelationName(rel))));
-	if (rel->rd_index->indkey.values[cmd->num - 1] != InvalidAttrNumber)
-		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot alter statistics on %s column \"%s\" of index \"%s\"",
-						cmd->num > rel->rd_index->indnkeyatts ? "included" : "non-expression",
-						NameStr(TupleDescAttr(RelationGetDescr(rel), cmd->num - 1)->attname),
-						RelationGetRelationName(rel)),
-				 cmd->num > rel->rd_index->indnkeyatts
-					 ? 0
-					 : errhint("Alter statistics on table column instead.")));
-	if (paxos_alter_statistics_target(cmd) < -1)
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("statistics target %d is too low", paxos_alter_statistics_target(cmd))));
-	index_close(rel, AccessShareLock);
-}
-
 static bool
 alter_index(PaxosUtility *u, AlterTableStmt *stmt, Oid table, Oid index)
 {
 	PaxosAlter s;
 	ListCell *lc;
 
-	if (linitial_node(AlterTableCmd, stmt->cmds)->subtype == AT_AttachPartition)
-		return paxos_partition_attach_index(u, stmt, index);
 	if (!paxos_alter_begin(&s, u, table, index, "ALTER INDEX on a consensus table"))
 		return false;
+	paxos_ddl_check_owner(index);
+	if (linitial_node(AlterTableCmd, stmt->cmds)->subtype == AT_AttachPartition)
+		return paxos_partition_attach_index(&s, index);
 	stmt = without_storage(&s, stmt, index);
 	if (stmt->cmds == NIL)
 		return paxos_alter_nothing(&s, CMDTAG_ALTER_INDEX);
+	if (!paxos_alter_try(&s, AccessShareLock, false, try_as_typed, stmt))
+		return false;
 	if (get_rel_relkind(index) == RELKIND_PARTITIONED_INDEX)
 		paxos_refuse(table, "this form of ALTER INDEX on an index of a partitioned table", NULL);
-	if (!PaxosOwnsRelation(index, GetUserId()))
-		aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_INDEX, get_rel_name(index));
 	appendStringInfo(&s.sql, "ALTER INDEX %s ",
 					 quote_qualified_identifier(s.schema, paxos_relation_name(index)));
 	foreach (lc, stmt->cmds)
@@ -739,24 +485,13 @@ alter_index(PaxosUtility *u, AlterTableStmt *stmt, Oid table, Oid index)
 		appendStringInfoString(&s.sql, foreach_current_index(lc) > 0 ? ", " : "");
 		if (cmd->subtype == AT_SetRelOptions || cmd->subtype == AT_ResetRelOptions)
 		{
-			List *options = castNode(List, cmd->def);
-			Relation rel = index_open(index, AccessShareLock);
-
-			/* as PostgreSQL does when it is carried out */
-			(void) index_reloptions(rel->rd_indam->amoptions,
-									transformRelOptions((Datum) 0, options, NULL, NULL, false,
-														cmd->subtype == AT_ResetRelOptions),
-									true);
-			index_close(rel, AccessShareLock);
 			appendStringInfoString(&s.sql, cmd->subtype == AT_SetRelOptions ? "SET " : "RESET ");
-			paxos_deparse_options(&s.sql, options, cmd->subtype == AT_SetRelOptions);
+			paxos_deparse_options(&s.sql, castNode(List, cmd->def),
+								  cmd->subtype == AT_SetRelOptions);
 		}
 		else if (cmd->subtype == AT_SetStatistics && cmd->name == NULL)
-		{
-			check_index_statistics(index, cmd);
 			appendStringInfo(&s.sql, "ALTER COLUMN %d SET STATISTICS %d", cmd->num,
 							 paxos_alter_statistics_target(cmd));
-		}
 		else
 			paxos_refuse(table, "this form of ALTER INDEX", NULL);
 	}
@@ -800,28 +535,15 @@ expected_type(const Node *parse)
 	}
 }
 
-/* As in PostgreSQL, ALTER TABLE and ALTER INDEX ... RENAME take any relation. */
-static void
-check_type(const Node *parse, Oid relid)
+/* ALTER TABLE and ALTER INDEX ... RENAME take any relation.  PostgreSQL rejects the others before it takes a lock. */
+static bool
+is_of_wrong_type(const Node *parse, Oid relid)
 {
 	ObjectType named = expected_type(parse);
-	const char *what = NULL;
 
-	if (named == get_relkind_objtype(get_rel_relkind(relid)))
-		return;
-	if (named == OBJECT_INDEX && !IsA(parse, RenameStmt))
-		what = "an index";
-	else if (named == OBJECT_SEQUENCE)
-		what = "a sequence";
-	else if (named == OBJECT_VIEW)
-		what = "a view";
-	else if (named == OBJECT_MATVIEW)
-		what = "a materialized view";
-	else if (named == OBJECT_FOREIGN_TABLE)
-		what = "a foreign table";
-	if (what != NULL)
-		ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
-						errmsg("\"%s\" is not %s", get_rel_name(relid), what)));
+	return named != get_relkind_objtype(get_rel_relkind(relid)) &&
+		   ((named == OBJECT_INDEX && !IsA(parse, RenameStmt)) || named == OBJECT_SEQUENCE ||
+			named == OBJECT_VIEW || named == OBJECT_MATVIEW || named == OBJECT_FOREIGN_TABLE);
 }
 
 /*
@@ -860,7 +582,6 @@ alter(PaxosUtility *u, void *arg)
 {
 	Node *parse = u->pstmt->utilityStmt;
 	bool *ours = arg;
-	bool done = true;
 	Oid relid = InvalidOid;
 	Oid table;
 
@@ -880,8 +601,11 @@ alter(PaxosUtility *u, void *arg)
 			break;
 	}
 	table = OidIsValid(relid) ? paxos_consensus_owner(relid) : InvalidOid;
-	if (OidIsValid(table))
-		check_type(parse, relid);
+	if (OidIsValid(table) && is_of_wrong_type(parse, relid))
+	{
+		paxos_utility_try(u); /* says what is wrong */
+		return false;
+	}
 	if (OidIsValid(table) && get_rel_relkind(relid) == RELKIND_SEQUENCE && renames_relation(parse))
 	{
 		*ours = true;
@@ -900,9 +624,8 @@ alter(PaxosUtility *u, void *arg)
 		return paxos_partition_make_local(u, table);
 	}
 	*ours = OidIsValid(table) && get_rel_relkind(relid) != RELKIND_SEQUENCE;
-	if (!*ours || (relid == table && IsA(parse, AlterTableStmt) &&
-				   paxos_fkey_alter(u, (AlterTableStmt *) parse, table, &done)))
-		return done;
+	if (!*ours)
+		return true;
 	if (IsA(parse, AlterTableStmt))
 		return relid == table ? alter_table(u, (AlterTableStmt *) parse, table)
 							  : alter_index(u, (AlterTableStmt *) parse, table, relid);

@@ -3,8 +3,7 @@
  *	  How the clauses of ALTER TABLE are written down, so that they mean the same at their slot
  *	  on every node.
  *
- * What makes something - a column, a constraint, a default - is written from the catalogs, as
- * the trial on a copy left it; what takes something away, by name.  Expressions that no catalog
+ * What makes something - a column, a constraint, a default - is written from the catalogs, as the trial left it; what takes something away, by name.  Expressions that no catalog
  * keeps (USING) are analyzed here, in this session, and written from their tree.  So the text
  * that travels means the same whatever the session has set; some settings travel along all the
  * same (ddl/origin/alter.c), for what PostgreSQL calls immutable does depend on them (a float as text
@@ -67,8 +66,6 @@
 #include "ddl/deparse/table_rules.h"
 #include "ddl/origin/alter_clauses.h"
 #include "ddl/origin/statement.h"
-#include "ddl/trial/copy.h"
-#include "ddl/trial/copy_names.h"
 #include "ddl/trial/subject.h"
 #include "extensions/catalog.h"
 #include "indexes/partitioned.h"
@@ -81,69 +78,6 @@
 #include "values/portable.h"
 #include "values/value_check.h"
 #include "values/value_text.h"
-
-/* Like ChooseRelationName(), after the statement has dropped its constraints and added those in 'taken'. */
-static char *
-choose_key_name(const PaxosAlter *s, List *cmds, List *taken, const char *columns,
-				const char *label)
-{
-	for (int pass = 0;; pass++)
-	{
-		char *name =
-			makeObjectName(s->name, columns, pass == 0 ? label : psprintf("%s%d", label, pass));
-
-		if (list_member(taken, makeString(name)))
-			continue;
-		if (paxos_drops_index_named(cmds, s->table, name))
-			return name;
-		if (!OidIsValid(get_relname_relid(name, s->nsp)) && !ConstraintNameExists(name, s->nsp))
-			return name;
-	}
-}
-
-static char *
-key_columns(const Constraint *c, const char *column)
-{
-	List *names = list_concat_copy(
-		column != NULL ? list_make1(makeString(pstrdup(column))) : c->keys, c->including);
-	List *elements = NIL;
-	ListCell *lc;
-
-	foreach (lc, c->exclusions)
-		elements = lappend(elements, linitial(lfirst_node(List, lc)));
-	foreach (lc, names)
-	{
-		IndexElem *element = makeNode(IndexElem);
-
-		element->name = strVal(lfirst(lc));
-		elements = lappend(elements, element);
-	}
-	return paxos_ddl_index_columns(elements);
-}
-
-/*
- * The names of keys' indexes are chosen where they will stand: in the copy's schema
- * another would be free.  They are added to '*taken'.
- */
-static void
-name_keys(const PaxosAlter *s, List *cmds, List *constraints, const char *column, List **taken)
-{
-	ListCell *lc;
-
-	foreach (lc, constraints)
-	{
-		Constraint *c = lfirst_node(Constraint, lc);
-
-		if (!paxos_ddl_has_index(c) || c->indexname != NULL)
-			continue;
-		if (c->conname == NULL && c->contype == CONSTR_PRIMARY)
-			c->conname = choose_key_name(s, cmds, *taken, NULL, "pkey");
-		else if (c->conname == NULL)
-			c->conname = choose_key_name(s, cmds, *taken, key_columns(c, column),
-										 c->contype == CONSTR_UNIQUE ? "key" : "excl");
-		*taken = lappend(*taken, makeString(c->conname));
-	}
-}
 
 void
 paxos_deparse_options(StringInfo out, List *options, bool values)
@@ -238,13 +172,13 @@ calls_own(Node *node, void *context)
  * expression, so its dependencies are recorded for a moment.  Its text cannot always name an operator.
  */
 static bool
-need_named_objects(PaxosDdlOp *op, Oid copy, Node *expr)
+need_named_objects(PaxosDdlOp *op, Oid table, Node *expr)
 {
 	ObjectAddress nothing = {AttrDefaultRelationId, InvalidOid, 0};
 	List *dependencies;
 	ListCell *lc;
 
-	recordDependencyOnSingleRelExpr(&nothing, expr, copy, DEPENDENCY_NORMAL, DEPENDENCY_NORMAL,
+	recordDependencyOnSingleRelExpr(&nothing, expr, table, DEPENDENCY_NORMAL, DEPENDENCY_NORMAL,
 									false);
 	CommandCounterIncrement();
 	dependencies = paxos_dependencies_of(&nothing);
@@ -255,7 +189,7 @@ need_named_objects(PaxosDdlOp *op, Oid copy, Node *expr)
 		const FormData_pg_depend *d = lfirst(lc);
 		ObjectAddress used = {d->refclassid, d->refobjid, 0};
 
-		if (used.classId == RelationRelationId && used.objectId == copy)
+		if (used.classId == RelationRelationId && used.objectId == table)
 			continue;
 		if (used.classId == OperatorRelationId || !paxos_ddl_need_object(op, &used))
 			return false;
@@ -335,19 +269,41 @@ is_same_everywhere(ParseState *pstate, Node *expr, Oid type, int32 typmod)
 		   paxos_portable_trouble(value, PAXOS_ANY_SERVERS) == NULL;
 }
 
+/* Each node has its own names for the sequences of columns.  A column gets its own by a statement in sequences/origin.c. */
+static void
+check_default_sequences(Relation rel, AttrNumber attnum)
+{
+	Oid table = RelationGetRelid(rel);
+	ListCell *lc;
+
+	foreach (lc, paxos_dependencies_of(
+					 &(ObjectAddress){AttrDefaultRelationId, GetAttrDefaultOid(table, attnum), 0}))
+	{
+		const FormData_pg_depend *d = lfirst(lc);
+
+		if (d->refclassid == RelationRelationId &&
+			get_rel_relkind(d->refobjid) == RELKIND_SEQUENCE &&
+			OidIsValid(paxos_consensus_owner(d->refobjid)) &&
+			paxos_object_id(d->refclassid, d->refobjid) == 0)
+			paxos_ddl_refuse_local(&(ObjectAddress){d->refclassid, d->refobjid, 0});
+	}
+}
+
 /*
  * At the slot, nextval('name'::regclass) stands for the column's own sequence, which is created if there is none
  * (ddl/apply/alter.c).  A cast that changes nothing keeps a call about any other relation from being read that way.
  */
 static char *
-deparse_default(Relation copy, Node *expr)
+deparse_default(Relation rel, AttrNumber attnum)
 {
-	char *text = paxos_deparse_expression(copy, expr);
+	Node *expr = paxos_ddl_default(rel, attnum);
+	char *text = paxos_deparse_expression(rel, expr);
 	FuncExpr *call = (FuncExpr *) strip_implicit_coercions(expr);
 	const char *function = IsA(call, FuncExpr) ? get_func_name(call->funcid) : NULL;
 	Const *name;
 	Oid relid;
 
+	check_default_sequences(rel, attnum);
 	if (function == NULL || list_length(call->args) != 1 || strcmp(function, "nextval") != 0)
 		return text;
 	name = linitial(call->args);
@@ -355,8 +311,7 @@ deparse_default(Relation copy, Node *expr)
 				? DatumGetObjectId(name->constvalue)
 				: InvalidOid;
 	if (call->funcid == F_NEXTVAL && get_rel_relkind(relid) == RELKIND_SEQUENCE &&
-		(paxos_object_id(RelationRelationId, relid) != 0 ||
-		 OidIsValid(paxos_consensus_owner(relid))))
+		paxos_object_id(RelationRelationId, relid) != 0)
 		return text;
 	return psprintf("CAST(%s AS %s)", text, format_type_with_typemod(call->funcresulttype, -1));
 }
@@ -380,11 +335,11 @@ check_default_cast(ParseState *pstate, Relation rel, AttrNumber attnum, Oid type
 }
 
 /*
- * ALTER TYPE, before the copy is altered: the conversion is looked at, and USING written
+ * ALTER TYPE, before the table is altered: the conversion is looked at, and USING written
  * down, as its tree says.  NULL: without USING, or PostgreSQL has something to say.
  */
 static char *
-deparse_using(PaxosAlter *s, Oid copy, const AlterTableCmd *cmd, const char *query_string)
+deparse_using(PaxosAlter *s, const AlterTableCmd *cmd)
 {
 	ColumnDef *def = castNode(ColumnDef, cmd->def);
 	ParseState *pstate = make_parsestate(NULL);
@@ -392,7 +347,7 @@ deparse_using(PaxosAlter *s, Oid copy, const AlterTableCmd *cmd, const char *que
 	ParseNamespaceItem *item;
 	Form_pg_attribute att;
 	bool by_origin;
-	AttrNumber attnum = get_attnum(copy, cmd->name);
+	AttrNumber attnum = get_attnum(s->table, cmd->name);
 	Node *expr;
 	Oid type;
 	int32 typmod;
@@ -401,8 +356,8 @@ deparse_using(PaxosAlter *s, Oid copy, const AlterTableCmd *cmd, const char *que
 
 	if (attnum <= 0)
 		return NULL;
-	rel = table_open(copy, AccessShareLock);
-	pstate->p_sourcetext = query_string;
+	rel = table_open(s->table, NoLock);
+	pstate->p_sourcetext = s->u->query_string;
 	item = addRangeTableEntryForRelation(pstate, rel, AccessShareLock, NULL, false, true);
 	addNSItemToQuery(pstate, item, false, true, true);
 	typenameTypeIdAndMod(pstate, def->typeName, &type, &typmod);
@@ -422,7 +377,7 @@ deparse_using(PaxosAlter *s, Oid copy, const AlterTableCmd *cmd, const char *que
 	by_origin = type == REGCONFIGOID || paxos_text_loss(type) == PAXOS_LOSES_CONTENT ||
 				(def->raw_default != NULL && calls_own(expr, NULL)) ||
 				!is_same_everywhere(pstate, expr, type, typmod) ||
-				!need_named_objects(&s->op, copy, expr);
+				!need_named_objects(&s->op, s->table, expr);
 	s->op.may_take_long |= !by_origin && paxos_portable_takes_long(expr);
 	if (by_origin)
 		s->op.flags |= PAXOS_DDL_EMPTY;
@@ -489,16 +444,16 @@ is_volatile_call(Node *expr)
 
 /* The statements that give a new column its storage mode and, after a substitute, its default. */
 static void
-complete_column(StringInfo more, const char *table, Relation copy, const char *name,
+complete_column(StringInfo more, const char *table, Relation rel, const char *name,
 				bool sets_default)
 {
-	AttrNumber attnum = paxos_alter_column(copy, name);
-	Form_pg_attribute att = TupleDescAttr(RelationGetDescr(copy), attnum - 1);
+	AttrNumber attnum = paxos_alter_column(rel, name);
+	Form_pg_attribute att = TupleDescAttr(RelationGetDescr(rel), attnum - 1);
 	char *alter = psprintf("; ALTER TABLE %s ALTER COLUMN %s", table, quote_identifier(name));
-	Node *expr = sets_default ? paxos_ddl_default(copy, attnum) : NULL;
+	Node *expr = sets_default ? paxos_ddl_default(rel, attnum) : NULL;
 
 	if (expr != NULL)
-		appendStringInfo(more, "%s SET DEFAULT %s", alter, deparse_default(copy, expr));
+		appendStringInfo(more, "%s SET DEFAULT %s", alter, deparse_default(rel, attnum));
 	else if (sets_default)
 		appendStringInfo(more, "%s DROP DEFAULT", alter);
 	if (att->attstorage != get_typstorage(att->atttypid))
@@ -510,64 +465,51 @@ complete_column(StringInfo more, const char *table, Relation copy, const char *n
 }
 
 static bool
-drops_column(List *cmds, const char *name)
+is_new_column(const PaxosAlter *s, Oid table, const char *name)
 {
-	ListCell *lc;
-
-	foreach (lc, cmds)
-	{
-		const AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
-
-		if (cmd->subtype == AT_DropColumn && strcmp(cmd->name, name) == 0)
-			return true;
-	}
-	return false;
+	return paxos_effect_created(s->effect, RelationRelationId, table, get_attnum(table, name));
 }
 
 /* A child can have the column already, and then keeps its own default.  In that case the statements cannot recurse. */
 static void
-complete_columns(const PaxosAlter *s, StringInfo more, Relation copy, const char *name,
-				 bool sets_default, List *cmds, List *below)
+complete_columns(const PaxosAlter *s, StringInfo more, Relation rel, const char *name,
+				 bool sets_default, List *below)
 {
 	bool is_merged = false;
 	ListCell *lc;
 
 	foreach (lc, below)
-		is_merged |= lfirst_oid(lc) != s->table && !get_rel_relispartition(lfirst_oid(lc)) &&
-					 get_attnum(lfirst_oid(lc), name) != InvalidAttrNumber;
+		is_merged |= !is_new_column(s, lfirst_oid(lc), name);
 	if (!is_merged)
-		complete_column(more, paxos_alter_qualified(s), copy, name, sets_default);
+		complete_column(more, paxos_alter_qualified(s), rel, name, sets_default);
 	foreach (lc, is_merged ? below : NIL)
 	{
-		Oid table = lfirst_oid(lc);
-		Relation its_copy;
+		Relation child = table_open(lfirst_oid(lc), NoLock);
 
-		if (get_attnum(table, name) != InvalidAttrNumber && !drops_column(cmds, name))
-			continue;
-		its_copy = table_open(paxos_copy_of(table), AccessShareLock);
-		complete_column(more, psprintf("ONLY %s", paxos_qualified_name(table)), its_copy, name,
-						sets_default);
-		table_close(its_copy, NoLock);
+		if (is_new_column(s, lfirst_oid(lc), name))
+			complete_column(more, psprintf("ONLY %s", paxos_qualified_name(lfirst_oid(lc))), child,
+							name, sets_default);
+		table_close(child, NoLock);
 	}
 }
 
 /* What other nodes are to give the existing rows instead of a new column's default, or NULL.  Runs users' functions. */
 static char *
-substitute_for_default(PaxosAlter *s, Relation copy, AttrNumber attnum)
+substitute_for_default(PaxosAlter *s, Relation rel, AttrNumber attnum)
 {
-	Form_pg_attribute att = TupleDescAttr(RelationGetDescr(copy), attnum - 1);
-	Node *expr = att->attgenerated ? NULL : paxos_ddl_default(copy, attnum);
-	bool has_sequence = OidIsValid(paxos_ddl_sequence_of(RelationGetRelid(copy), attnum));
+	Form_pg_attribute att = TupleDescAttr(RelationGetDescr(rel), attnum - 1);
+	Node *expr = att->attgenerated ? NULL : paxos_ddl_default(rel, attnum);
+	bool has_sequence = OidIsValid(paxos_ddl_sequence_of(RelationGetRelid(rel), attnum));
 	bool is_lossy = paxos_text_loss(att->atttypid) == PAXOS_LOSES_CONTENT;
 	char *instead = NULL;
 
 	/* the rows that are there get a domain's default, too */
 	if (expr == NULL && !att->attgenerated && get_typtype(att->atttypid) == TYPTYPE_DOMAIN)
-		expr = build_column_default(copy, attnum);
+		expr = build_column_default(rel, attnum);
 	s->creates_sequence |= has_sequence;
 	if (has_sequence || contain_volatile_functions(expr) || is_volatile(expr) ||
 		(is_lossy && att->attgenerated != '\0') ||
-		paxos_column_is_origin_only(RelationGetDescr(copy), attnum) ||
+		paxos_column_is_origin_only(RelationGetDescr(rel), attnum) ||
 		paxos_type_is_origin_only(att->atttypid) || paxos_converts_to_origin_only(expr))
 	{
 		s->op.flags |= PAXOS_DDL_EMPTY;
@@ -579,32 +521,39 @@ substitute_for_default(PaxosAlter *s, Relation copy, AttrNumber attnum)
 	else if (expr != NULL && (is_lossy || contain_mutable_functions(expr) ||
 							  calls_own(expr, NULL) || calls_users_function(expr, NULL) ||
 							  paxos_portable_trouble(expr, PAXOS_ANY_SERVERS) != NULL))
-		instead = value_now(copy, attnum, expr);
+		instead = value_now(rel, attnum, expr);
 	return instead;
 }
 
 /* ADD COLUMN; what is to follow in a statement of its own goes to 'more'. */
 static void
-deparse_column(PaxosAlter *s, StringInfo out, Relation copy, const char *name, StringInfo more,
-			   List *cmds, List *below)
+deparse_column(PaxosAlter *s, StringInfo out, Relation rel, AttrNumber attnum, StringInfo more,
+			   List *below)
 {
-	AttrNumber attnum = paxos_alter_column(copy, name);
 	char *instead = s->substitutes[attnum];
 
-	appendStringInfoString(out, "ADD COLUMN ");
-	paxos_deparse_column(out, copy, attnum, false, instead);
-	complete_columns(s, more, copy, name, instead != NULL, cmds, below);
+	if (!OidIsValid(paxos_ddl_sequence_of(s->table, attnum)))
+		check_default_sequences(rel, attnum);
+	appendStringInfo(out, "%sADD COLUMN ", out->len > 0 ? ", " : "");
+	paxos_deparse_column(out, rel, attnum, false, instead);
+	complete_columns(s, more, rel, get_attname(s->table, attnum, false), instead != NULL, below);
 }
 
+/* The name of a new index is checked before its statement runs, so one that a dropped column frees needs a further statement. */
 static void
-deparse_constraint(PaxosAlter *s, StringInfo out, StringInfo more, List *cmds, Oid copy,
+deparse_constraint(PaxosAlter *s, StringInfo out, StringInfo more, List *cmds,
 				   const PaxosConstraint *c)
 {
-	appendStringInfo(out, "%sADD CONSTRAINT %s %s", out->len > 0 ? ", " : "",
-					 quote_identifier(c->name), c->definition);
+	char *clause = psprintf("ADD CONSTRAINT %s %s", quote_identifier(c->name), c->definition);
+	bool reuses_name = paxos_effect_dropped(s->effect, s->table, c->name) != NULL;
+
+	if (c->type != CONSTRAINT_CHECK && reuses_name && !paxos_drops_constraint(cmds, c->name))
+		appendStringInfo(more, "; ALTER TABLE %s %s", paxos_alter_qualified(s), clause);
+	else
+		appendStringInfo(out, "%s%s", out->len > 0 ? ", " : "", clause);
 	if (c->validated)
-		s->reads_rows = true;
-	if (c->validated && paxos_origin_only_named(copy, c->name))
+		s->reads_rows_of = s->table;
+	if (c->validated && paxos_origin_only_named(s->table, c->name))
 	{
 		appendStringInfoString(out, " NOT VALID");
 		appendStringInfo(more, "; ALTER TABLE %s VALIDATE CONSTRAINT %s", paxos_alter_qualified(s),
@@ -612,68 +561,56 @@ deparse_constraint(PaxosAlter *s, StringInfo out, StringInfo more, List *cmds, O
 		s->validated = lappend(s->validated, c->name);
 	}
 	s->creates_index |= c->type != CONSTRAINT_CHECK;
-	if (c->type == CONSTRAINT_CHECK || paxos_drops_index_named(cmds, s->table, c->name))
-		return;
-	paxos_ddl_check_name_free(c->name, s->nsp);
-	s->names = lappend(s->names, c->name);
+	if (c->type != CONSTRAINT_CHECK && !reuses_name)
+		s->names = lappend(s->names, c->name);
 }
 
-/* Do the clauses that drop something take this sequence along? */
 static bool
-drops_sequence(Oid table, List *cmds, Oid sequence)
+is_valid(Oid table, const char *constraint)
 {
-	ListCell *lc;
+	HeapTuple row = SearchSysCacheCopy1(
+		CONSTROID, ObjectIdGetDatum(get_relation_constraint_oid(table, constraint, true)));
 
-	foreach (lc, cmds)
-	{
-		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
-
-		if ((cmd->subtype == AT_DropColumn || cmd->subtype == AT_DropIdentity) &&
-			paxos_ddl_sequence_of(table, get_attnum(table, cmd->name)) == sequence)
-			return true;
-	}
-	return false;
-}
-
-/* What ADD GENERATED AS IDENTITY calls its sequence (pg_dump says so always), qualified; or NULL. */
-static char *
-sequence_name(const PaxosAlter *s, List *cmds, AlterTableCmd *cmd)
-{
-	char *name = paxos_sequence_name_take(copyObject(castNode(Constraint, cmd->def)), s->nsp);
-	Oid holder;
-
-	if (name == NULL)
-		return NULL;
-	holder = get_relname_relid(name, s->nsp);
-	if (OidIsValid(holder) && !drops_sequence(s->table, cmds, holder))
-		paxos_ddl_check_name_free(name, s->nsp);
-	return quote_qualified_identifier(s->schema, name);
+	return row != NULL && ((Form_pg_constraint) GETSTRUCT(row))->convalidated;
 }
 
 char **
-paxos_alter_prepare(PaxosAlter *s, Oid copy, List *cmds)
+paxos_alter_prepare(PaxosAlter *s, List *cmds)
 {
 	char **using = palloc0_array(char *, list_length(cmds));
-	List *taken = NIL;
+	Relation rel = table_open(s->table, NoLock);
 	ListCell *lc;
 
 	foreach (lc, cmds)
 	{
-		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
+		const AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
+		AttrNumber attnum = cmd->name != NULL ? get_attnum(s->table, cmd->name) : InvalidAttrNumber;
 
-		if (cmd->subtype == AT_AddConstraint || cmd->subtype == AT_AddColumn)
-			paxos_copy_remove_row_casts(cmd->def, s->table);
-		if (cmd->subtype == AT_AddConstraint)
-			name_keys(s, cmds, list_make1(cmd->def), NULL, &taken);
-		else if (cmd->subtype == AT_AddIdentity) /* the copy is in another schema */
-			(void) paxos_sequence_name_take(castNode(Constraint, cmd->def), s->nsp);
-		else if (cmd->subtype == AT_AddColumn)
-			name_keys(s, cmds, castNode(ColumnDef, cmd->def)->constraints,
-					  castNode(ColumnDef, cmd->def)->colname, &taken);
-		else if (cmd->subtype == AT_AlterColumnType)
-			using[foreach_current_index(lc)] = deparse_using(s, copy, cmd, s->u->query_string);
+		if (attnum > 0 && OidIsValid(paxos_late_sequence(rel, attnum)))
+			s->late_columns = bms_add_member(s->late_columns, attnum);
+		if (cmd->subtype == AT_AlterColumnType)
+			using[foreach_current_index(lc)] = deparse_using(s, cmd);
+		if (cmd->subtype == AT_ValidateConstraint && is_valid(s->table, cmd->name))
+			s->were_valid = lappend(s->were_valid, makeString(cmd->name));
 	}
+	table_close(rel, NoLock);
 	return using;
+}
+
+/* A column that was like "serial" must stay so. */
+static void
+check_serial(const PaxosAlter *s, Relation rel, AttrNumber attnum)
+{
+	if (!bms_is_member(attnum, s->late_columns))
+		(void) paxos_serial_sequence(rel, attnum);
+}
+
+static bool
+is_new_constraint(const PaxosAlter *s, const char *name)
+{
+	return paxos_effect_created(s->effect, ConstraintRelationId,
+								get_relation_constraint_oid(s->table, name, false), 0) &&
+		   !paxos_effect_rebuilt(s->effect, s->table, name);
 }
 
 /* PostgreSQL 15 accepts this, but a node that joins would get another index. */
@@ -687,32 +624,6 @@ check_index_for_key(Oid index)
 								"Use an index without that clause.");
 }
 
-static bool
-named(List *constraints, const char *name)
-{
-	ListCell *lc;
-
-	foreach (lc, constraints)
-	{
-		if (strcmp(((PaxosConstraint *) lfirst(lc))->name, name) == 0)
-			return true;
-	}
-	return false;
-}
-
-static bool
-was_valid(List *constraints, const char *name)
-{
-	ListCell *lc;
-
-	foreach (lc, constraints)
-	{
-		if (strcmp(((PaxosConstraint *) lfirst(lc))->name, name) == 0)
-			return ((PaxosConstraint *) lfirst(lc))->validated;
-	}
-	return false;
-}
-
 /* A new type makes PostgreSQL validate the column's constraints again, those of partitions included. */
 static bool
 needs_origin_check(List *below, const char *column)
@@ -721,34 +632,10 @@ needs_origin_check(List *below, const char *column)
 
 	foreach (lc, below)
 	{
-		if (paxos_origin_only_uses(paxos_copy_of(lfirst_oid(lc)), column))
+		if (paxos_origin_only_uses(lfirst_oid(lc), column))
 			return true;
 	}
 	return false;
-}
-
-/*
- * ADD COLUMN IF NOT EXISTS finds it: there before, and not dropped by another clause, all of
- * which come first; or added by a clause before this one.
- */
-static bool
-column_is_there(const PaxosAlter *s, List *cmds, const AlterTableCmd *cmd)
-{
-	const char *name = castNode(ColumnDef, cmd->def)->colname;
-	bool there = get_attnum(s->table, name) != InvalidAttrNumber && !drops_column(cmds, name);
-	ListCell *lc;
-
-	foreach (lc, cmds)
-	{
-		AlterTableCmd *other = lfirst_node(AlterTableCmd, lc);
-
-		if (other == cmd)
-			break;
-		if (other->subtype == AT_AddColumn &&
-			strcmp(castNode(ColumnDef, other->def)->colname, name) == 0)
-			there = true;
-	}
-	return there;
 }
 
 /* DEFAULT, which is no number since PostgreSQL 17, can be said so in all versions. */
@@ -758,10 +645,9 @@ paxos_alter_statistics_target(const AlterTableCmd *cmd)
 	return cmd->def != NULL ? intVal(cmd->def) : -1;
 }
 
-/* One clause, as the copy is now; nothing for what new_constraints() writes. */
+/* One clause, as the table is now.  New columns and constraints are written down from the trial's effect instead. */
 static void
-deparse_clause(PaxosAlter *s, StringInfo out, List *cmds, AlterTableCmd *cmd, Relation copy,
-			   const char *using, StringInfo more, List *before, List *below)
+deparse_clause(PaxosAlter *s, StringInfo out, AlterTableCmd *cmd, Relation rel, const char *using)
 {
 	const char *name = cmd->name != NULL ? quote_identifier(cmd->name) : "";
 	const char *if_exists = cmd->missing_ok ? "IF EXISTS " : "";
@@ -771,10 +657,6 @@ deparse_clause(PaxosAlter *s, StringInfo out, List *cmds, AlterTableCmd *cmd, Re
 	switch (cmd->subtype)
 	{
 		case AT_AddColumn:
-			name = castNode(ColumnDef, cmd->def)->colname;
-			if (cmd->missing_ok && column_is_there(s, cmds, cmd))
-				return;
-			deparse_column(s, out, copy, name, more, cmds, below);
 			break;
 		case AT_DropColumn:
 			appendStringInfo(out, "DROP COLUMN %s%s%s", if_exists, name, cascade);
@@ -783,23 +665,23 @@ deparse_clause(PaxosAlter *s, StringInfo out, List *cmds, AlterTableCmd *cmd, Re
 		{
 			/* SET DEFAULT NULL leaves none behind. */
 			Node *expr =
-				cmd->def ? paxos_ddl_default(copy, paxos_alter_column(copy, cmd->name)) : NULL;
+				cmd->def ? paxos_ddl_default(rel, paxos_alter_column(rel, cmd->name)) : NULL;
 
 			if (expr == NULL)
 				appendStringInfo(out, "ALTER COLUMN %s DROP DEFAULT", name);
 			else
 				appendStringInfo(out, "ALTER COLUMN %s SET DEFAULT %s", name,
-								 deparse_default(copy, expr));
+								 deparse_default(rel, get_attnum(s->table, cmd->name)));
 			paxos_ddl_warn_of_default(cmd->name, expr);
 			break;
 		}
 		case AT_DropNotNull:
-			(void) paxos_serial_sequence(copy, paxos_alter_column(copy, cmd->name));
+			check_serial(s, rel, paxos_alter_column(rel, cmd->name));
 			appendStringInfo(out, "ALTER COLUMN %s DROP NOT NULL", name);
 			break;
 		case AT_SetNotNull:
 			appendStringInfo(out, "ALTER COLUMN %s SET NOT NULL", name);
-			s->reads_rows = true;
+			s->reads_rows_of = s->table;
 			break;
 		case AT_DropExpression:
 			appendStringInfo(out, "ALTER COLUMN %s DROP EXPRESSION %s", name, if_exists);
@@ -823,18 +705,18 @@ deparse_clause(PaxosAlter *s, StringInfo out, List *cmds, AlterTableCmd *cmd, Re
 							 quote_identifier(strVal(cmd->def)));
 			break;
 		case AT_AlterColumnType:
-			att = TupleDescAttr(RelationGetDescr(copy), paxos_alter_column(copy, cmd->name) - 1);
+			att = TupleDescAttr(RelationGetDescr(rel), paxos_alter_column(rel, cmd->name) - 1);
 			if (s->new_types == NULL || s->new_types[att->attnum] != att->atttypid)
 				paxos_subject_report_missed(
 					psprintf("type %s", TypeNameToString(castNode(ColumnDef, cmd->def)->typeName)));
-			(void) paxos_serial_sequence(copy, att->attnum);
+			check_serial(s, rel, att->attnum);
 			appendStringInfo(out, "ALTER COLUMN %s TYPE %s", name,
 							 format_type_with_typemod(att->atttypid, att->atttypmod));
 			if (OidIsValid(att->attcollation))
 				appendStringInfo(out, " COLLATE %s", generate_collation_name(att->attcollation));
 			if (using != NULL)
 				appendStringInfo(out, " USING %s", using);
-			s->reads_rows = true;
+			s->reads_rows_of = s->table;
 			break;
 		case AT_AddConstraint:
 		{
@@ -843,10 +725,8 @@ deparse_clause(PaxosAlter *s, StringInfo out, List *cmds, AlterTableCmd *cmd, Re
 			if (c->indexname == NULL)
 				return;
 			if (c->contype == CONSTR_PRIMARY)
-				check_index_for_key(get_relname_relid(c->indexname, s->nsp));
-			if (c->conname != NULL && strcmp(c->conname, c->indexname) != 0 &&
-				!paxos_drops_index_named(cmds, s->table, c->conname))
-				paxos_ddl_check_name_free(c->conname, s->nsp);
+				check_index_for_key(
+					get_relname_relid(c->conname ? c->conname : c->indexname, s->nsp));
 			appendStringInfo(out, "ADD CONSTRAINT %s %s USING INDEX %s",
 							 quote_identifier(c->conname ? c->conname : c->indexname),
 							 c->contype == CONSTR_PRIMARY ? "PRIMARY KEY" : "UNIQUE",
@@ -855,23 +735,23 @@ deparse_clause(PaxosAlter *s, StringInfo out, List *cmds, AlterTableCmd *cmd, Re
 				appendStringInfo(out, " DEFERRABLE%s",
 								 c->initdeferred ? " INITIALLY DEFERRED" : "");
 			if (c->contype == CONSTR_PRIMARY)
-				s->reads_rows = true;
+				s->reads_rows_of = s->table;
 			break;
 		}
 		case AT_ValidateConstraint:
 			/* If the statement adds it, too, it is written down as a valid one. */
-			if (cmd->name != NULL && paxos_origin_only_named(RelationGetRelid(copy), cmd->name))
+			if (cmd->name != NULL && paxos_origin_only_named(RelationGetRelid(rel), cmd->name))
 			{
-				if (!named(before, cmd->name) || paxos_drops_constraint(cmds, cmd->name) ||
-					was_valid(before, cmd->name))
+				if (is_new_constraint(s, cmd->name) ||
+					list_member(s->were_valid, makeString(cmd->name)))
 					return;
 				s->validated = lappend(s->validated, cmd->name);
 			}
 			appendStringInfo(out, "VALIDATE CONSTRAINT %s", name);
-			s->reads_rows = true;
+			s->reads_rows_of = s->table;
 			break;
 		case AT_DropConstraint:
-			if (cmd->missing_ok && !named(before, cmd->name))
+			if (paxos_effect_dropped(s->effect, s->table, cmd->name) == NULL && cmd->missing_ok)
 				return;
 			appendStringInfo(out, "DROP CONSTRAINT %s%s%s", if_exists, name, cascade);
 			break;
@@ -881,13 +761,15 @@ deparse_clause(PaxosAlter *s, StringInfo out, List *cmds, AlterTableCmd *cmd, Re
 			paxos_deparse_options(out, castNode(List, cmd->def), cmd->subtype == AT_SetRelOptions);
 			break;
 		case AT_AddIdentity:
+			att = TupleDescAttr(RelationGetDescr(rel), paxos_alter_column(rel, cmd->name) - 1);
 			s->creates_sequence = true;
 			appendStringInfo(out, "ALTER COLUMN %s ADD", name);
-			paxos_deparse_identity(out, copy, paxos_alter_column(copy, cmd->name), false,
-								   sequence_name(s, cmds, cmd));
+			paxos_deparse_identity(
+				out, rel, att->attnum, false,
+				paxos_qualified_name(paxos_ddl_sequence_of(s->table, att->attnum)));
 			break;
 		case AT_SetIdentity:
-			att = TupleDescAttr(RelationGetDescr(copy), paxos_alter_column(copy, cmd->name) - 1);
+			att = TupleDescAttr(RelationGetDescr(rel), paxos_alter_column(rel, cmd->name) - 1);
 			appendStringInfo(out, "ALTER COLUMN %s SET GENERATED %s", name,
 							 att->attidentity == ATTRIBUTE_IDENTITY_ALWAYS ? "ALWAYS"
 																		   : "BY DEFAULT");
@@ -909,7 +791,7 @@ deparse_clause(PaxosAlter *s, StringInfo out, List *cmds, AlterTableCmd *cmd, Re
 			break;
 		}
 		case AT_AddOf:
-			appendStringInfo(out, "OF %s", format_type_be_qualified(copy->rd_rel->reloftype));
+			appendStringInfo(out, "OF %s", format_type_be_qualified(rel->rd_rel->reloftype));
 			break;
 		case AT_DropOf:
 			appendStringInfoString(out, "NOT OF");
@@ -936,7 +818,7 @@ deparse_clause(PaxosAlter *s, StringInfo out, List *cmds, AlterTableCmd *cmd, Re
 			appendStringInfoString(out, "NO FORCE ROW LEVEL SECURITY");
 			break;
 		default:
-			elog(ERROR, "clause of an unknown kind %d", (int) cmd->subtype);
+			paxos_refuse(s->table, "this form of ALTER TABLE", NULL);
 	}
 }
 
@@ -975,57 +857,40 @@ adds_check(List *cmds, const char *constraint)
 	return false;
 }
 
-/* The names that the clauses give to new constraints, and those that they drop. */
+/* The numbers of the table's new columns. */
 static List *
-redefined_constraints(List *cmds)
+new_columns(const PaxosAlter *s)
 {
-	List *names = NIL;
+	List *columns = NIL;
 	ListCell *lc;
-	ListCell *lk;
 
-	foreach (lc, cmds)
+	foreach (lc, s->effect->created)
 	{
-		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
-		List *added = cmd->subtype == AT_AddColumn ? castNode(ColumnDef, cmd->def)->constraints
-					  : cmd->subtype == AT_AddConstraint ? list_make1(cmd->def)
-														 : NIL;
+		const ObjectAddress *column = lfirst(lc);
 
-		if (cmd->subtype == AT_DropConstraint)
-			names = lappend(names, makeString(cmd->name));
-		foreach (lk, added)
-		{
-			if (lfirst_node(Constraint, lk)->conname != NULL)
-				names = lappend(names, makeString(lfirst_node(Constraint, lk)->conname));
-		}
+		if (column->classId == RelationRelationId && column->objectId == s->table)
+			columns = lappend_int(columns, column->objectSubId);
 	}
-	return names;
+	return columns;
 }
 
 void
-paxos_alter_compute_defaults(PaxosAlter *s, List *cmds, Oid copy)
+paxos_alter_compute_defaults(PaxosAlter *s)
 {
-	Relation rel = table_open(copy, AccessShareLock);
+	Relation rel = table_open(s->table, NoLock);
 	ListCell *lc;
 
 	s->substitutes = palloc0_array(char *, RelationGetNumberOfAttributes(rel) + 1);
-	foreach (lc, cmds)
-	{
-		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
-		AttrNumber attnum;
-
-		if (cmd->subtype != AT_AddColumn || (cmd->missing_ok && column_is_there(s, cmds, cmd)))
-			continue;
-		attnum = paxos_alter_column(rel, castNode(ColumnDef, cmd->def)->colname);
-		s->substitutes[attnum] = substitute_for_default(s, rel, attnum);
-	}
+	foreach (lc, new_columns(s))
+		s->substitutes[lfirst_int(lc)] =
+			substitute_for_default(s, rel, (AttrNumber) lfirst_int(lc));
 	table_close(rel, NoLock);
 }
 
 void
-paxos_deparse_alter(PaxosAlter *s, AlterTableStmt *stmt, Oid copy, char **using, List *before,
-					List *below, List *indexes)
+paxos_deparse_alter(PaxosAlter *s, const AlterTableStmt *stmt, char **using, List *below)
 {
-	Relation rel = table_open(copy, AccessShareLock);
+	Relation rel = table_open(s->table, NoLock);
 	bool partitioned = rel->rd_rel->relkind == RELKIND_PARTITIONED_TABLE;
 	int nest_level = paxos_deparse_begin();
 	StringInfoData clauses;
@@ -1036,6 +901,8 @@ paxos_deparse_alter(PaxosAlter *s, AlterTableStmt *stmt, Oid copy, char **using,
 	initStringInfo(&clauses);
 	initStringInfo(&one);
 	initStringInfo(&more);
+	foreach (lc, new_columns(s))
+		deparse_column(s, &clauses, rel, (AttrNumber) lfirst_int(lc), &more, below);
 	foreach (lc, stmt->cmds)
 	{
 		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
@@ -1043,21 +910,19 @@ paxos_deparse_alter(PaxosAlter *s, AlterTableStmt *stmt, Oid copy, char **using,
 		if (cmd->subtype == AT_AlterColumnType && needs_origin_check(below, cmd->name))
 			s->op.flags |= PAXOS_DDL_EMPTY;
 		resetStringInfo(&one);
-		deparse_clause(s, &one, stmt->cmds, cmd, rel, using[foreach_current_index(lc)], &more,
-					   before, below);
+		deparse_clause(s, &one, cmd, rel, using[foreach_current_index(lc)]);
 		if (one.len > 0)
 			appendStringInfo(&clauses, "%s%s", clauses.len > 0 ? ", " : "", one.data);
 	}
 
 	/* With the names chosen, whatever clause they came with. */
-	foreach (lc, paxos_ddl_constraints(copy))
+	foreach (lc, paxos_ddl_constraints(s->table))
 	{
 		PaxosConstraint *c = lfirst(lc);
 
-		if ((!named(before, c->name) || paxos_drops_constraint(stmt->cmds, c->name) ||
-			 adds_check(stmt->cmds, c->name)) &&
+		if ((is_new_constraint(s, c->name) || adds_check(stmt->cmds, c->name)) &&
 			!made_of_index(stmt->cmds, c->name) && (!partitioned || c->type == CONSTRAINT_CHECK))
-			deparse_constraint(s, &clauses, &more, stmt->cmds, copy, c);
+			deparse_constraint(s, &clauses, &more, stmt->cmds, c);
 	}
 	if (clauses.len > 0)
 		appendStringInfo(&s->sql, "ALTER TABLE %s%s %s%s", stmt->relation->inh ? "" : "ONLY ",
@@ -1066,12 +931,10 @@ paxos_deparse_alter(PaxosAlter *s, AlterTableStmt *stmt, Oid copy, char **using,
 	{
 		int len = s->sql.len;
 
-		indexes =
-			list_concat(paxos_partition_rebuilt(below, indexes, redefined_constraints(stmt->cmds),
-												&s->partition_names),
-						indexes);
-		paxos_deparse_partition_indexes(&s->sql, s->table, below, indexes, &s->partition_names);
-		s->reads_rows |= s->sql.len > len;
+		paxos_deparse_partition_indexes(&s->sql, s->effect, s->table, below);
+		s->partition_names = paxos_partition_new_names(s->effect, below);
+		if (s->sql.len > len)
+			s->reads_rows_of = s->table;
 	}
 	AtEOXact_GUC(true, nest_level);
 	table_close(rel, NoLock);

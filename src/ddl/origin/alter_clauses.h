@@ -13,25 +13,20 @@
 #include "ddl/origin/statement.h"
 
 /*
- * Before the clauses, which are changed, are tried on the copy: names are chosen and
- * conversions looked at, which can set PAXOS_DDL_EMPTY.  Returns, for each clause, its USING
- * written down, or NULL.
+ * In a trial, before the statement is executed: examines its conversions, which can set PAXOS_DDL_EMPTY.  Returns, for each
+ * clause, its USING written down, or NULL.
  */
-extern char **paxos_alter_prepare(PaxosAlter *s, Oid copy, List *cmds);
+extern char **paxos_alter_prepare(PaxosAlter *s, List *cmds);
 
 /*
- * After the trial, and with the session's settings: computes the defaults of new columns for the existing rows.  That
+ * After the statement, and with the session's settings: computes the defaults of new columns for the existing rows.  That
  * runs users' functions, so it is kept apart from writing the clauses down.
  */
-extern void paxos_alter_compute_defaults(PaxosAlter *s, List *cmds, Oid copy);
+extern void paxos_alter_compute_defaults(PaxosAlter *s);
 
-/*
- * All clauses, from what the trial made of the copy, to s->sql; nothing, if there is nothing
- * to do.  before: the constraints that it had; below: the table and all its partitions;
- * indexes: what paxos_partition_indexes() found of those.
- */
-extern void paxos_deparse_alter(PaxosAlter *s, AlterTableStmt *stmt, Oid copy, char **using,
-								List *before, List *below, List *indexes);
+/* Then: all clauses except new foreign keys, to s->sql; nothing, if there is nothing to do.  'below' begins with the table. */
+extern void paxos_deparse_alter(PaxosAlter *s, const AlterTableStmt *stmt, char **using,
+								List *below);
 
 /* What SET STATISTICS says; -1: DEFAULT. */
 extern int paxos_alter_statistics_target(const AlterTableCmd *cmd);

@@ -34,22 +34,7 @@ paxos_ddl_check_constraint_clauses(List *constraints)
 	ListCell *lc;
 
 	foreach (lc, constraints)
-	{
-		Constraint *c = lfirst_node(Constraint, lc);
-
-		if (c->contype == CONSTR_FOREIGN)
-			paxos_ddl_not_supported("a foreign key among other clauses",
-									"Use ALTER TABLE ... ADD FOREIGN KEY in a separate statement.");
-		paxos_ddl_check_tablespace(c->indexspace);
-	}
-}
-
-static void
-check_constraints(CreateStmt *stmt, List *constraints)
-{
-	List *others = paxos_fkey_leave_out(constraints);
-
-	paxos_ddl_check_constraint_clauses(stmt->partbound != NULL ? constraints : others);
+		paxos_ddl_check_tablespace(lfirst_node(Constraint, lc)->indexspace);
 }
 
 static void
@@ -105,9 +90,9 @@ paxos_ddl_check_create_clauses(CreateStmt *stmt, bool partition)
 		Node *element = lfirst(lc);
 
 		if (IsA(element, ColumnDef))
-			check_constraints(stmt, ((ColumnDef *) element)->constraints);
+			paxos_ddl_check_constraint_clauses(((ColumnDef *) element)->constraints);
 		else if (IsA(element, Constraint))
-			check_constraints(stmt, list_make1(element));
+			paxos_ddl_check_constraint_clauses(list_make1(element));
 	}
 }
 

@@ -11,41 +11,26 @@
 
 #include "base/utility.h"
 #include "command/command.h"
-
-/*
- * In a trial: the foreign keys of a CREATE TABLE, which is changed, refer to empty
- * copies.  Errors where they may not refer.  What it returns is for _write(): that appends
- * to op->sql the statements that add the keys of the table tried, sets op->table_ids,
- * and drops the copies.
- */
-extern List *paxos_fkey_divert(CreateStmt *stmt, const char *schema);
-extern void paxos_deparse_fkeys(PaxosDdlOp *op, Oid relid, List *parents);
+#include "ddl/origin/statement.h"
 
 /* The constraints of a column, or one of a table, without foreign keys. */
 extern List *paxos_fkey_leave_out(List *constraints);
 
-/*
- * ALTER TABLE that adds one foreign key, or drops one, and does nothing else, on this
- * consensus table.  False: it is something else.
- */
-extern bool paxos_fkey_alter(PaxosUtility *u, AlterTableStmt *stmt, Oid table, bool *done);
-
-/*
- * Does ALTER TABLE add a foreign key, in any of its clauses?  In a trial on a copy: those of a
- * statement that is changed refer to empty copies, as above; and, tried, they are taken from the
- * copy and written down, "; ..." each, with the tables that they refer to in 'op'.
- */
-extern bool paxos_fkey_among(AlterTableStmt *stmt);
-extern List *paxos_fkey_divert_clauses(AlterTableStmt *stmt, Oid table, Oid copy);
-extern char *paxos_deparse_fkey_clauses(PaxosDdlOp *op, Oid table, Oid copy, List *parents);
-
-/*
- * In a trial of ALTER TABLE, on a copy without foreign keys that has been altered: could
- * the table's keep their columns?  PostgreSQL's error if not.
- */
-extern void paxos_fkey_try(Oid table, Oid copy, List *cmds);
-
 /* 0A000 if the name is that of a key to a single partition, which has another name on other nodes. */
 extern void paxos_fkey_refuse_derived(Oid table, const char *name);
+
+/* In the trial of CREATE TABLE: appends the statements that add its keys to op->sql, and sets op->table_ids. */
+extern void paxos_deparse_fkeys(PaxosDdlOp *op, Oid relid);
+
+/* In the trial of ALTER TABLE, before it is executed: frees the names that it needs of keys to single partitions. */
+extern void paxos_fkey_make_way(const AlterTableStmt *stmt, Oid table);
+
+/* Afterwards: checks the keys, and returns the statements that add the new ones.  The command gets the tables that they refer to. */
+extern char *paxos_deparse_fkey_clauses(PaxosAlter *s, const AlterTableStmt *stmt,
+										const List *below);
+
+/* Does it add, alter or drop one foreign key, and do nothing else?  The second function then executes it. */
+extern bool paxos_fkey_is_subject(const AlterTableStmt *stmt, Oid table);
+extern bool paxos_fkey_alter(PaxosAlter *s, AlterTableStmt *stmt);
 
 #endif /* PAXOS_DDL_ORIGIN_FOREIGN_KEY_H */

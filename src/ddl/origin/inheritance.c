@@ -33,7 +33,6 @@
 #include "ddl/origin/partition_tree.h"
 #include "ddl/origin/retry.h"
 #include "ddl/origin/statement.h"
-#include "ddl/trial/copy.h"
 #include "ddl/trial/trial.h"
 #include "tables/inheritance.h"
 #include "tables/table.h"
@@ -145,42 +144,33 @@ paxos_child_finish(PaxosChild *child, Oid relid)
 
 /* ---- ALTER TABLE ---- */
 
-bool
-paxos_inheritance_alter(PaxosUtility *u, const AlterTableStmt *stmt, Oid table)
+static void
+try_link(PaxosAlter *s, PaxosUtility *u, void *arg)
 {
-	const AlterTableCmd *cmd = linitial_node(AlterTableCmd, stmt->cmds);
-	PaxosDdlOp op = {.kind = PAXOS_DDL_ALTER, .flags = PAXOS_DDL_BESIDE};
-	PaxosUtility trial_u = *u;
-	AlterTableStmt *tried = (AlterTableStmt *) paxos_utility_copy(&trial_u);
+	AlterTableStmt *stmt = castNode(AlterTableStmt, u->pstmt->utilityStmt);
+	AlterTableCmd *cmd = linitial_node(AlterTableCmd, stmt->cmds);
+	Oid parent = RangeVarGetRelid(castNode(RangeVar, cmd->def), AccessShareLock, false);
 
-	paxos_ddl_begin_statement(u, "ALTER TABLE on a consensus table");
-	paxos_ddl_refuse_own(table, "inheritance");
-	op.owner = GetUserNameFromId(GetUserId(), false);
+	paxos_schema_keep_name(get_rel_namespace(parent));
+	cmd->def = (Node *) paxos_range_var(parent);
+	paxos_alter_execute(s, u, stmt->relation);
+	check_parent(parent);
+	s->op.n_tables = 0;
+	paxos_tree_add(&s->op, parent, false);
+	paxos_tree_add(&s->op, s->table, true);
+	appendStringInfo(&s->sql, "ALTER TABLE %s %s %s", paxos_alter_qualified(s),
+					 cmd->subtype == AT_AddInherit ? "INHERIT" : "NO INHERIT",
+					 paxos_qualified_name(parent));
+}
 
-	PAXOS_TRIAL();
-	{
-		Oid parent = RangeVarGetRelid(castNode(RangeVar, cmd->def), AccessShareLock, false);
+bool
+paxos_inheritance_alter(PaxosAlter *s)
+{
+	paxos_ddl_check_owner(s->table);
+	s->op.flags = PAXOS_DDL_BESIDE;
+	s->op.owner = GetUserNameFromId(GetUserId(), false);
 
-		check_parent(parent);
-		LockRelationOid(table, AccessShareLock);
-		paxos_tree_add(&op, parent, false);
-		paxos_tree_add(&op, table, true);
-		paxos_copy_make(list_concat_unique_oid(lappend_oid(paxos_ancestors(parent), parent),
-											   paxos_tree_around(table)));
-		if (cmd->subtype == AT_DropInherit)
-			paxos_copy_drop_key_names(parent);
-		tried->relation = paxos_copy_name(table);
-		linitial_node(AlterTableCmd, tried->cmds)->def = (Node *) paxos_copy_name(parent);
-		paxos_utility_next(&trial_u);
-
-		op.schema = paxos_schema_of(table);
-		op.sql = psprintf("ALTER TABLE %s %s %s", paxos_qualified_name(table),
-						  cmd->subtype == AT_AddInherit ? "INHERIT" : "NO INHERIT",
-						  paxos_qualified_name(parent));
-	}
-	PAXOS_END_TRIAL();
-
-	if (u->qc)
-		SetQueryCompletion(u->qc, CMDTAG_ALTER_TABLE, 0);
-	return paxos_ddl_submit(&op);
+	/* The command locks the parent first. */
+	return paxos_alter_try(s, AccessShareLock, false, try_link, NULL) &&
+		   paxos_alter_send(s, CMDTAG_ALTER_TABLE);
 }

@@ -9,6 +9,7 @@
 
 #include "base/utility.h"
 #include "command/command.h"
+#include "ddl/origin/statement.h"
 
 /* What CREATE TABLE ... INHERITS has to do beyond creating a table. */
 typedef struct PaxosChild
@@ -28,6 +29,6 @@ extern void paxos_child_tried(PaxosChild *child, Oid relid);
 extern void paxos_child_finish(PaxosChild *child, Oid relid);
 
 /* An attempt at ALTER TABLE whose only clause is INHERIT or NO INHERIT. */
-extern bool paxos_inheritance_alter(PaxosUtility *u, const AlterTableStmt *stmt, Oid table);
+extern bool paxos_inheritance_alter(PaxosAlter *s);
 
 #endif /* PAXOS_DDL_ORIGIN_INHERITANCE_H */

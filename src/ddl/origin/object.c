@@ -166,7 +166,7 @@ check_matview(Oid relid)
 	if (get_attname(relid, 1, true) == NULL)
 		paxos_ddl_not_supported("a materialized view without columns", NULL);
 	paxos_origin_only_check_domains(relid);
-	paxos_portable_check_table(relid);
+	paxos_portable_check_table(relid, NIL);
 }
 
 /* A local function, view or schema that becomes replicated keeps its privileges.  It must not be more open elsewhere. */

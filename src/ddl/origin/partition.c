@@ -29,11 +29,6 @@
  * there at the same time is a row of a table that was altered: his set is lost.  Rows in
  * other partitions stay where they are, and their writers undisturbed (PAXOS_DDL_BESIDE).
  *
- * Statements are tried on copies of the tables they are about, with those above and below (ddl/trial/copy.c).  Of a
- * partition's siblings only the default one is copied.  A new partition is tried on its parent itself; that takes a lock
- * which only other such statements mind.  If there is a default partition this would
- * lock it and read it, so then it is tried on copies, too.  Likewise if foreign keys would lock other tables.
- *
  * DETACH CONCURRENTLY is a plain DETACH, followed by the CHECK constraint that PostgreSQL would add.
  *
  * Not supported, and refused: local tables as partitions, and of local ones.
@@ -92,10 +87,7 @@
 #include "ddl/origin/statement.h"
 #include "ddl/origin/transaction.h"
 #include "ddl/origin/trigger.h"
-#include "ddl/trial/copy.h"
-#include "ddl/trial/copy_names.h"
 #include "ddl/trial/rehearse.h"
-#include "ddl/trial/row_overload.h"
 #include "ddl/trial/scratch_name.h"
 #include "ddl/trial/trial.h"
 #include "indexes/partitioned.h"
@@ -107,6 +99,11 @@
 #include "tables/origin_only.h"
 #include "tables/table.h"
 #include "ddl/origin/events.h"
+#include "ddl/catalog/stored_tree.h"
+#include "table_locks/trial_locks.h"
+#include "ddl/trial/scratch_storage.h"
+#include "ddl/origin/foreign_key.h"
+#include "ddl/origin/members.h"
 
 /* ------------------------------------------------------------------
  * Trees
@@ -126,8 +123,8 @@ add_parent(PaxosDdlOp *op, Oid parent)
 }
 
 /*
- * A partition that comes or goes gets or loses its share of the parent's foreign keys.  Copies have none, so the statement
- * becomes a transaction, which fails on the origin and not at its slot.
+ * A partition that comes or goes gets or loses its share of the parent's foreign keys.  Which of them
+ * fails first differs between nodes, so the statement becomes a transaction, which fails on the origin.
  */
 static void
 add_partners(PaxosDdlOp *op, Oid parent)
@@ -138,47 +135,6 @@ add_partners(PaxosDdlOp *op, Oid parent)
 		paxos_ddl_in_transaction = true;
 	foreach (lc, paxos_fkey_partners(parent))
 		paxos_tree_add(op, lfirst_oid(lc), false);
-}
-
-/* For the position of an error.  Repeated values of a list are not stored. */
-static void
-restore_locations(List *stored, const List *typed)
-{
-	ListCell *ls;
-	ListCell *lt;
-
-	if (list_length(stored) != list_length(typed))
-		return;
-	forboth (ls, stored, lt, typed)
-	{
-		if (IsA(lfirst(ls), Const))
-			lfirst_node(Const, ls)->location = exprLocation(lfirst(lt));
-		else
-			lfirst_node(PartitionRangeDatum, ls)->location = exprLocation(lfirst(lt));
-	}
-}
-
-/* Siblings have no copies, so the bound that 'copy' has got in a trial is compared with those of the real parent. */
-static void
-check_among_siblings(const PaxosUtility *u, const PartitionBoundSpec *typed, Oid parent, Oid copy)
-{
-	HeapTuple tuple = SearchSysCacheCopy1(RELOID, ObjectIdGetDatum(copy));
-	Relation rel = table_open(parent, NoLock);
-	ParseState *state = make_parsestate(NULL);
-	PartitionBoundSpec *bound;
-	bool isnull;
-
-	if (!HeapTupleIsValid(tuple))
-		elog(ERROR, "cache lookup failed for relation %u", copy);
-	bound = stringToNode(
-		TextDatumGetCString(SysCacheGetAttr(RELOID, tuple, Anum_pg_class_relpartbound, &isnull)));
-	bound->location = typed->location;
-	restore_locations(bound->listdatums, typed->listdatums);
-	restore_locations(bound->lowerdatums, typed->lowerdatums);
-	restore_locations(bound->upperdatums, typed->upperdatums);
-	state->p_sourcetext = u->query_string;
-	check_new_partition_bound(get_rel_name(copy), rel, bound, state);
-	table_close(rel, NoLock);
 }
 
 /* ------------------------------------------------------------------
@@ -235,139 +191,33 @@ deparse_sequences(StringInfo out, Oid relid, const char *table)
 	table_close(rel, NoLock);
 }
 
-/* Drops the placeholders that it has inherited from the copy of its parent (ddl/trial/copy.c), and sets the real defaults later. */
-static void
-replace_placeholders(StringInfo out, Oid relid, Oid parent, const char *table)
-{
-	Relation above = table_open(parent, NoLock);
-	Relation copy = table_open(paxos_copy_of(parent), NoLock);
-	Relation rel = table_open(relid, NoLock);
-
-	for (AttrNumber attnum = 1; attnum <= RelationGetNumberOfAttributes(above); attnum++)
-	{
-		Oid sequence = paxos_late_sequence(above, attnum);
-		char *column = get_attname(parent, attnum, false);
-
-		if (!OidIsValid(sequence) ||
-			!equal(paxos_ddl_default(rel, get_attnum(relid, column)),
-				   paxos_ddl_default(copy, get_attnum(RelationGetRelid(copy), column))))
-			continue;
-		check_sequence_above(parent, column, sequence);
-		RemoveAttrDefault(relid, get_attnum(relid, column), DROP_RESTRICT, true, true);
-		CommandCounterIncrement();
-		deparse_sequence(out, table, column, sequence);
-	}
-	table_close(rel, NoLock);
-	table_close(copy, NoLock);
-	table_close(above, NoLock);
-}
-
-/* Is it to be tried on copies?  Then they are made, and the statement is about them. */
-static bool
-on_copies(CreateStmt *copy, Oid parent, Oid nsp)
-{
-	if (!OidIsValid(get_default_partition_oid(parent)) && !paxos_fkey_any(parent))
-		return false;
-	paxos_ddl_check_may_create(nsp);
-	if (OidIsValid(get_relname_relid(copy->relation->relname, nsp)))
-		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_TABLE),
-						errmsg("relation \"%s\" already exists", copy->relation->relname)));
-	paxos_copy_make(paxos_tree_around_default(parent));
-	paxos_copy_make_schema(nsp);
-	copy->relation->schemaname = paxos_copy_schema(nsp);
-	copy->inhRelations = list_make1(paxos_copy_name(parent));
-	paxos_copy_remove_schema((Node *) copy->tableElts, nsp, copy->relation->relname);
-	if (copy->partspec != NULL)
-		paxos_copy_remove_schema((Node *) copy->partspec->partParams, nsp, copy->relation->relname);
-	paxos_row_overloads_check_partition(copy, paxos_copy_of(parent));
-	return true;
-}
-
-/* The copies stand in others: what is in the log of theirs is said here. */
-static void
-note_schema(PaxosDdlOp *op, Oid nsp)
-{
-	ObjectAddress schema;
-	int64 id;
-
-	ObjectAddressSet(schema, NamespaceRelationId, nsp);
-	if (paxos_object_place(&schema, &id) == PAXOS_PLACE_OBJECT)
-		paxos_object_need(op, id);
-}
-
-/* Does one of these columns or table constraints declare an index with that name? */
-static bool
-names_constraint(const List *elements, const char *name)
-{
-	ListCell *lc;
-
-	foreach (lc, elements)
-	{
-		Node *element = lfirst(lc);
-		ConstrType type =
-			IsA(element, Constraint) ? ((Constraint *) element)->contype : CONSTR_NULL;
-		bool has_index =
-			type == CONSTR_PRIMARY || type == CONSTR_UNIQUE || type == CONSTR_EXCLUSION;
-		const char *own = has_index ? ((Constraint *) element)->conname : NULL;
-
-		if ((own != NULL && strcmp(own, name) == 0) ||
-			(IsA(element, ColumnDef) &&
-			 names_constraint(((ColumnDef *) element)->constraints, name)))
-			return true;
-	}
-	return false;
-}
-
+/* Returns the names that it takes. */
 static List *
-deparse_partition(PaxosDdlOp *op, Oid relid, Oid parent, Oid nsp, bool copies,
-				  const CreateStmt *stmt)
+deparse_partition(PaxosDdlOp *op, Oid relid, Oid parent, bool if_not_exists)
 {
 	int nest_level = paxos_deparse_begin();
-	char *table = quote_qualified_identifier(op->schema, paxos_relation_name(relid));
-	List *names = paxos_partition_note_name(NIL, nsp, InvalidOid, paxos_relation_name(relid));
+	char *table = paxos_qualified_name(relid);
 	Relation rel = table_open(relid, NoLock);
-	StringInfoData defaults;
 	StringInfoData out;
 	ListCell *lc;
 
-	initStringInfo(&defaults);
-	if (copies)
-		replace_placeholders(&defaults, relid, parent, table);
-	foreach (lc, RelationGetIndexList(rel))
-	{
-		if (copies)
-			paxos_partition_settle_name(
-				lfirst_oid(lc), nsp, InvalidOid,
-				names_constraint(stmt->tableElts, paxos_relation_name(lfirst_oid(lc))));
-		names =
-			paxos_partition_note_name(names, nsp, InvalidOid, paxos_relation_name(lfirst_oid(lc)));
-	}
 	initStringInfo(&out);
-	paxos_partition_append(
-		&out, paxos_deparse_table(relid, op->schema, stmt->if_not_exists, false, false));
+	paxos_partition_append(&out, paxos_deparse_table(relid, NULL, if_not_exists, false, false));
 	foreach (lc, RelationGetIndexList(rel))
 	{
 		if (!OidIsValid(get_index_constraint(lfirst_oid(lc))))
-			paxos_partition_append(&out, paxos_deparse_partition_index(lfirst_oid(lc), table));
+			paxos_partition_append(&out, paxos_deparse_partition_index(lfirst_oid(lc)));
 	}
 	table_close(rel, NoLock);
 	paxos_partition_append(&out, psprintf("ALTER TABLE %s ATTACH PARTITION %s %s",
 										  paxos_qualified_name(parent), table,
 										  paxos_deparse_bound(relid)));
 	deparse_sequences(&out, relid, table);
-	if (defaults.len > 0)
-		paxos_partition_append(&out, defaults.data);
 	op->sql = out.data;
 	AtEOXact_GUC(true, nest_level);
-	note_schema(op, nsp);
-	if (copies)
-		paxos_ddl_check_dependencies(op, paxos_copy_of(paxos_tree_top(parent)), InvalidOid);
-	else
-	{
-		paxos_ddl_check_dependencies(op, relid, parent);
-		paxos_loadable_check_altered(&(ObjectAddress){RelationRelationId, relid, 0});
-	}
-	return names;
+	paxos_ddl_check_dependencies(op, relid, NIL);
+	paxos_loadable_check_altered(&(ObjectAddress){RelationRelationId, relid, 0});
+	return paxos_ddl_names_taken(relid);
 }
 
 static bool
@@ -403,35 +253,37 @@ create_partition(PaxosUtility *u, void *arg)
 
 	PAXOS_TRIAL();
 	{
-		Oid parent =
-			RangeVarGetRelid(linitial_node(RangeVar, stmt->inhRelations), AccessShareLock, false);
-		bool copies;
+		Oid parent = RangeVarGetRelid(linitial_node(RangeVar, stmt->inhRelations), NoLock, false);
 		Oid relid;
 
+		paxos_trial_share_locks();
+		paxos_scratch_storage_begin((Node *) stmt);
+		paxos_ddl_check_owner(parent);
+		LockRelationOid(parent, AccessExclusiveLock);
 		check_parent(stmt, parent);
 		add_parent(&op, parent);
 		add_partners(&op, parent);
 
 		/* A superuser will attach the partition, so the trial must check the privileges on this parent. */
 		copy->inhRelations = list_make1(paxos_range_var(parent));
-		copies = on_copies(copy, parent, nsp);
+
 		paxos_utility_next(&trial_u);
 		CommandCounterIncrement();
-		relid = get_relname_relid(stmt->relation->relname,
-								  copies ? get_namespace_oid(paxos_copy_schema(nsp), false) : nsp);
+		relid = get_relname_relid(stmt->relation->relname, nsp);
 		if (!OidIsValid(relid))
 			elog(ERROR, "table \"%s\" was not created", stmt->relation->relname);
-		if (copies && paxos_relation_is_new(relid))
-			check_among_siblings(u, stmt->partbound, parent, relid);
-		if (copies)
-			paxos_ddl_check_trigger_clones(parent, relid);
 
 		/* IF NOT EXISTS can have found another table, and has then checked no privilege on the parent. */
 		if (paxos_relation_is_new(relid))
-			names = deparse_partition(&op, relid, parent, nsp, copies, stmt);
+			names = deparse_partition(&op, relid, parent, stmt->if_not_exists);
 	}
 	PAXOS_END_TRIAL();
-	return names != NIL && paxos_partition_submit(u, &op, CMDTAG_CREATE_TABLE, names, NULL, 0);
+	if (names == NIL)
+		return false;
+	if (u->qc)
+		SetQueryCompletion(u->qc, CMDTAG_CREATE_TABLE, 0);
+	paxos_ddl_ask_members(op.schema, op.owner, 0, names);
+	return paxos_ddl_submit(&op);
 }
 
 void
@@ -702,25 +554,12 @@ bound_check_name(Relation rel, List *bounds)
  * can lack the collation of the key, or lead to other operators through an implicit cast.
  */
 static bool
-follows_from_bounds(Relation rel, List *bounds, const char *name)
+follows_from_bounds(Oid child, List *bounds, const char *name, const List *callees)
 {
-	Relation copy = table_open(paxos_copy_of(RelationGetRelid(rel)), NoLock);
-	const TupleConstr *constr = RelationGetDescr(copy)->constr;
-	Node *check = NULL;
-	List *callees = NIL;
-	ListCell *lc;
+	Node *check = paxos_cached_tree(CONSTROID, get_relation_constraint_oid(child, name, false),
+									Anum_pg_constraint_conbin);
 
-	foreach (lc, lcons_oid(RelationGetRelid(rel), get_partition_ancestors(RelationGetRelid(rel))))
-		callees = list_concat(callees, paxos_callees_of(lfirst_oid(lc)));
-	for (int i = 0; constr != NULL && i < constr->num_check; i++)
-	{
-		if (strcmp(constr->check[i].ccname, name) == 0)
-			check = stringToNode(constr->check[i].ccbin);
-	}
-	bounds = map_partition_varattnos(bounds, 1, copy, rel);
-	table_close(copy, NoLock);
-	return check != NULL &&
-		   paxos_unexpected_callee(paxos_copy_of(RelationGetRelid(rel)), callees) == NULL &&
+	return paxos_unexpected_callee(child, callees) == NULL &&
 		   predicate_implied_by(list_make1(eval_const_expressions(NULL, check)), bounds, true);
 }
 
@@ -730,11 +569,11 @@ run_text(void *sql)
 	paxos_ddl_run_text(sql);
 }
 
-/* What CONCURRENTLY adds, after the copy of the partition has been detached. */
+/* What CONCURRENTLY adds, after the partition has been detached. */
 static void
-add_bound_check(PaxosDdlOp *op, Relation rel, List *bounds)
+add_bound_check(PaxosAlter *s, Oid child, List *bounds, const List *callees)
 {
-	Oid copy = paxos_copy_of(RelationGetRelid(rel));
+	Relation rel = table_open(child, NoLock);
 	char *name = bound_check_name(rel, bounds);
 	int nest_level = paxos_deparse_begin();
 	char *clause = psprintf("ADD CONSTRAINT %s CHECK (%s)", quote_identifier(name),
@@ -744,12 +583,13 @@ add_bound_check(PaxosDdlOp *op, Relation rel, List *bounds)
 	bool follows;
 
 	AtEOXact_GUC(true, nest_level);
+	table_close(rel, NoLock);
 
 	/* No user's function is executed with these privileges. */
 	before = paxos_take_powers();
 	error = paxos_catch_error(
-		run_text, psprintf("ALTER TABLE %s %s NOT VALID", paxos_qualified_name(copy), clause));
-	follows = error == NULL && follows_from_bounds(rel, bounds, name);
+		run_text, psprintf("ALTER TABLE %s %s NOT VALID", paxos_qualified_name(child), clause));
+	follows = error == NULL && follows_from_bounds(child, bounds, name, callees);
 	paxos_give_back(before);
 
 	/* An implicit cast can also make an operator ambiguous. */
@@ -758,62 +598,40 @@ add_bound_check(PaxosDdlOp *op, Relation rel, List *bounds)
 	if (!follows)
 	{
 		ereport(NOTICE, (errmsg("table \"%s\" gets no check constraint for its partition bounds",
-								RelationGetRelationName(rel)),
+								get_rel_name(child)),
 						 errdetail("Written as SQL, the bounds might have a different meaning.")));
 		return;
 	}
-	paxos_ddl_check_dependencies(op, copy, InvalidOid);
-	op->sql = psprintf("%s; ALTER TABLE %s %s", op->sql,
-					   paxos_qualified_name(RelationGetRelid(rel)), clause);
+	appendStringInfo(&s->sql, "; ALTER TABLE %s %s", paxos_qualified_name(child), clause);
 }
 
-static void
-detach_concurrently(PaxosDdlOp *op, Oid table, Oid child)
+/* The bounds for which DETACH CONCURRENTLY adds a constraint, or NIL. */
+static List *
+bounds_to_keep(Oid table, Oid child)
 {
 	Relation parent = table_open(table, NoLock);
 	Relation rel = table_open(child, NoLock);
-	List *bounds;
+	List *bounds = portable_bounds(rel);
 
 	if (OidIsValid(get_default_partition_oid(table)))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("cannot detach partitions concurrently when a default partition exists")));
-	bounds = portable_bounds(rel);
-	if (RelationGetPartitionKey(parent)->strategy != PARTITION_STRATEGY_HASH && bounds != NIL &&
-		!PartConstraintImpliedByRelConstraint(rel, bounds))
-		add_bound_check(op, rel, bounds);
+	if (bounds != NIL && (RelationGetPartitionKey(parent)->strategy == PARTITION_STRATEGY_HASH ||
+						  PartConstraintImpliedByRelConstraint(rel, bounds)))
+		bounds = NIL;
 	table_close(rel, NoLock);
 	table_close(parent, NoLock);
-}
-
-/* Copies have no triggers.  Those of a table can keep it from becoming a partition, which must show on the origin. */
-static void
-mind_triggers(List *tables)
-{
-	ListCell *lc;
-
-	foreach (lc, tables)
-	{
-		Relation rel = table_open(lfirst_oid(lc), NoLock);
-
-		for (int i = 0; rel->trigdesc != NULL && i < rel->trigdesc->numtriggers; i++)
-			paxos_ddl_in_transaction |= !rel->trigdesc->triggers[i].tgisinternal;
-		table_close(rel, NoLock);
-	}
+	return bounds;
 }
 
 static void
-check_partition(Oid table, Oid child, const PartitionCmd *p)
+check_partition(Oid child)
 {
-	if (p->bound != NULL && get_rel_persistence(child) == RELPERSISTENCE_TEMP)
-		ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
-						errmsg("cannot attach a temporary relation as partition of permanent "
-							   "relation \"%s\"",
-							   get_rel_name(table))));
 	if (!paxos_is_consensus_table(child))
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("local table \"%s\" cannot be a partition of a consensus table",
-							   p->name->relname),
+							   get_rel_name(child)),
 						errhint("Create it with CREATE TABLE ... USING paxos.")));
 	paxos_ddl_refuse_own(child, "ATTACH PARTITION");
 }
@@ -913,95 +731,116 @@ paxos_partition_leave_out_defaults(CreateStmt *stmt)
 	}
 }
 
-bool
-paxos_partition_alter(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
+/* Locks the table that comes or goes, and returns it with those below it. */
+static List *
+lock_partition(PartitionCmd *p)
 {
-	AlterTableCmd *cmd = linitial_node(AlterTableCmd, stmt->cmds);
-	bool attach = cmd->subtype == AT_AttachPartition;
-	PartitionCmd *p = castNode(PartitionCmd, cmd->def);
-	PaxosDdlOp op = {0};
-	PaxosUtility trial_u = *u;
-	AlterTableStmt *changed;
-	List *names = NIL;
-	int64 bytes = 0;
-	char *child_name = NULL;
+	Oid child = RangeVarGetRelid(p->name, AccessExclusiveLock, false);
 
-	if (p->concurrent && paxos_ddl_in_transaction)
-		PreventInTransactionBlock(u->context == PROCESS_UTILITY_TOPLEVEL,
-								  "ALTER TABLE ... DETACH CONCURRENTLY");
-	paxos_ddl_begin_statement(u, attach ? "ATTACH PARTITION" : "DETACH PARTITION");
-	op.kind = PAXOS_DDL_ALTER;
-	op.flags = attach ? PAXOS_DDL_BESIDE : 0;
-	op.owner = GetUserNameFromId(GetUserId(), false);
+	paxos_schema_keep_name(get_rel_namespace(child));
+	p->name = paxos_range_var(child);
+	return find_all_inheritors(child, AccessShareLock, NULL);
+}
 
-	changed = (AlterTableStmt *) paxos_utility_copy(&trial_u);
+static void
+add_tables(PaxosAlter *s, Oid child)
+{
+	add_parent(&s->op, s->table);
+	paxos_tree_add(&s->op, child, true);
+	add_partners(&s->op, s->table);
+}
 
-	PAXOS_TRIAL();
+/* Those whose definitions PostgreSQL simplifies. */
+static List *
+tables_around(Oid table, const List *below)
+{
+	Oid other = get_default_partition_oid(table);
+	List *around = list_concat_unique_oid(paxos_tree_with_above(list_make1_oid(table)), below);
+
+	return OidIsValid(other)
+			   ? list_concat_unique_oid(around, find_all_inheritors(other, AccessShareLock, NULL))
+			   : around;
+}
+
+static void
+try_attach(PaxosAlter *s, PaxosUtility *u, void *arg)
+{
+	AlterTableStmt *stmt = castNode(AlterTableStmt, u->pstmt->utilityStmt);
+	List *below =
+		lock_partition(castNode(PartitionCmd, linitial_node(AlterTableCmd, stmt->cmds)->def));
+	Oid child = linitial_oid(below);
+	List *around = tables_around(s->table, paxos_is_consensus_table(child) ? below : NIL);
+	List *suspects = paxos_tree_suspects(around);
+	int nest_level;
+
+	/* The rows of a local table are not hidden. */
+	if (get_rel_relkind(child) == RELKIND_RELATION && !paxos_is_temporary_relation(child))
+		check_partition(child);
+	paxos_fkey_make_way(stmt, s->table);
+	paxos_alter_execute(s, u, stmt->relation);
+	check_partition(child);
+	add_tables(s, child);
+	paxos_partition_check_adopted(child);
+	nest_level = paxos_deparse_begin();
+	paxos_deparse_partition_indexes(&s->sql, s->effect, InvalidOid, below);
+	paxos_partition_append(&s->sql, psprintf("ALTER TABLE %s ATTACH PARTITION %s %s",
+											 paxos_alter_qualified(s), paxos_qualified_name(child),
+											 paxos_deparse_bound(child)));
+	deparse_defaults(&s->sql, below, s->table, true);
+	AtEOXact_GUC(true, nest_level);
+	s->partition_names = paxos_partition_new_names(s->effect, below);
+	s->reads_rows_of = child;
+	paxos_tree_check(&s->op, around, suspects);
+}
+
+static void
+try_detach(PaxosAlter *s, PaxosUtility *u, void *arg)
+{
+	AlterTableStmt *stmt = castNode(AlterTableStmt, u->pstmt->utilityStmt);
+	PartitionCmd *p = castNode(PartitionCmd, linitial_node(AlterTableCmd, stmt->cmds)->def);
+	List *below = lock_partition(p);
+	Oid child = linitial_oid(below);
+	List *around = NIL;
+	List *suspects = NIL;
+	List *bounds = NIL;
+	List *callees = NIL;
+	ListCell *lc;
+
+	if (paxos_tree_parent(child) == s->table) /* else PostgreSQL rejects the statement */
 	{
-		Oid child = RangeVarGetRelid(p->name, AccessShareLock, false);
-		PartitionCmd *tried =
-			castNode(PartitionCmd, linitial_node(AlterTableCmd, changed->cmds)->def);
-		List *around;
-		List *relids;
-		List *below;
-		List *before;
-		StringInfoData out;
-		int nest_level;
-
-		check_partition(table, child, p);
-		LockRelationOid(table, AccessShareLock);
-		op.schema = paxos_schema_of(table);
-		if (get_rel_relkind(table) == RELKIND_PARTITIONED_TABLE)
-			add_parent(&op, table);
-		else
-			paxos_tree_add(&op, table, false);
-		paxos_tree_add(&op, child, true);
-		add_partners(&op, table);
-		around = paxos_tree_around(child);
-		relids = list_concat_unique_oid(paxos_tree_around_default(table), around);
-		below = paxos_tree_below(around, child);
-		if (attach)
-			mind_triggers(below);
-		child_name = paxos_relation_name(child);
-		bytes = attach ? paxos_tree_bytes(child) : 0;
-		paxos_copy_make(relids);
-		if (!attach)
-			paxos_copy_drop_key_names(table);
-		before = paxos_partition_indexes(below);
-
-		changed->relation = paxos_copy_name(table);
-		tried->name = paxos_copy_name(child);
-		tried->concurrent = false;
-		paxos_utility_next(&trial_u);
-		CommandCounterIncrement();
-		if (attach)
-		{
-			check_among_siblings(u, p->bound, table, paxos_copy_of(child));
-			paxos_ddl_check_trigger_clones(table, child);
-			paxos_partition_check_adopted(child);
-		}
-
-		nest_level = paxos_deparse_begin();
-		initStringInfo(&out);
-		if (attach)
-			paxos_deparse_partition_indexes(&out, InvalidOid, below, before, &names);
-		else
-			deparse_defaults(&out, below, table, false);
-		paxos_partition_append(
-			&out, psprintf("ALTER TABLE %s %s PARTITION %s %s", paxos_qualified_name(table),
-						   attach ? "ATTACH" : "DETACH", paxos_qualified_name(child),
-						   attach ? paxos_deparse_bound(paxos_copy_of(child)) : ""));
-		if (attach)
-			deparse_defaults(&out, below, table, true);
-		AtEOXact_GUC(true, nest_level);
-		op.sql = out.data;
-		paxos_ddl_check_dependencies(&op, paxos_copy_of(paxos_tree_top(table)), InvalidOid);
-		if (p->concurrent)
-			detach_concurrently(&op, table, child);
+		around = tables_around(s->table, below);
+		suspects = paxos_tree_suspects(around);
+		bounds = p->concurrent ? bounds_to_keep(s->table, child) : NIL;
+		add_tables(s, child);
+		deparse_defaults(&s->sql, below, s->table, false);
 	}
-	PAXOS_END_TRIAL();
+	foreach (lc, bounds != NIL ? lcons_oid(child, get_partition_ancestors(child)) : NIL)
+		callees = list_concat(callees, paxos_callees_of(lfirst_oid(lc)));
+	p->concurrent = false;
+	paxos_alter_execute(s, u, stmt->relation);
+	paxos_partition_append(&s->sql,
+						   psprintf("ALTER TABLE %s DETACH PARTITION %s", paxos_alter_qualified(s),
+									paxos_qualified_name(child)));
+	if (bounds != NIL)
+		add_bound_check(s, child, bounds, callees);
+	paxos_tree_check(&s->op, around, suspects);
+}
 
-	return paxos_partition_submit(u, &op, CMDTAG_ALTER_TABLE, names, child_name, bytes);
+bool
+paxos_partition_alter(PaxosAlter *s, const AlterTableStmt *stmt)
+{
+	const AlterTableCmd *cmd = linitial_node(AlterTableCmd, stmt->cmds);
+	bool attach = cmd->subtype == AT_AttachPartition;
+
+	if (castNode(PartitionCmd, cmd->def)->concurrent && paxos_ddl_in_transaction)
+		PreventInTransactionBlock(s->u->context == PROCESS_UTILITY_TOPLEVEL,
+								  "ALTER TABLE ... DETACH CONCURRENTLY");
+	paxos_ddl_check_owner(s->table);
+	s->op.flags = attach ? PAXOS_DDL_BESIDE : 0;
+	s->op.owner = GetUserNameFromId(GetUserId(), false);
+	return paxos_alter_try(s, attach ? ShareUpdateExclusiveLock : AccessExclusiveLock, false,
+						   attach ? try_attach : try_detach, NULL) &&
+		   paxos_alter_send(s, CMDTAG_ALTER_TABLE);
 }
 
 /* ------------------------------------------------------------------
@@ -1138,17 +977,14 @@ adopt(PaxosUtility *u, void *arg)
 		foreach (lc, RelationGetIndexList(rel))
 		{
 			if (!OidIsValid(get_index_constraint(lfirst_oid(lc))))
-				paxos_partition_append(&out, paxos_deparse_partition_index(
-												 lfirst_oid(lc), paxos_qualified_name(relid)));
+				paxos_partition_append(&out, paxos_deparse_partition_index(lfirst_oid(lc)));
 		}
 		deparse_owned_sequences(&out, relid);
 		deparse_security(&out, rel);
 		op.sql = out.data;
 		AtEOXact_GUC(true, nest_level);
-		foreach (lc, paxos_ddl_names_taken(relid))
-			names =
-				paxos_partition_note_name(names, RelationGetNamespace(rel), InvalidOid, lfirst(lc));
-		paxos_ddl_check_dependencies(&op, relid, InvalidOid);
+		names = paxos_ddl_names_taken(relid);
+		paxos_ddl_check_dependencies(&op, relid, NIL);
 		paxos_loadable_check_altered(&object);
 		table_close(rel, NoLock);
 
@@ -1156,7 +992,7 @@ adopt(PaxosUtility *u, void *arg)
 		performDeletion(&object, DROP_RESTRICT, 0);
 	}
 	PAXOS_END_TRIAL();
-	paxos_partition_ask(&op, names);
+	paxos_ddl_ask_members(op.schema, op.owner, 0, names);
 	if (!paxos_privileges_are_default(relid))
 		paxos_kept_privileges_ask(relid);
 	if (!paxos_ddl_submit(&op))

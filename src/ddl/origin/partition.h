@@ -10,6 +10,7 @@
 
 #include "base/utility.h"
 #include "command/command.h"
+#include "ddl/origin/statement.h"
 
 /* CREATE TABLE ... PARTITION OF a consensus table (ddl/origin/partition.c). */
 extern void paxos_partition_create(PaxosUtility *u, CreateStmt *stmt);
@@ -34,7 +35,7 @@ extern bool paxos_partition_needs_local(const AlterTableStmt *stmt, Oid table);
 pg_nodiscard extern bool paxos_partition_make_local(PaxosUtility *u, Oid table);
 
 /* A statement of its own. */
-extern bool paxos_partition_alter(PaxosUtility *u, AlterTableStmt *stmt, Oid table);
+extern bool paxos_partition_alter(PaxosAlter *s, const AlterTableStmt *stmt);
 
 /*
  * A dump has partitions made first, with defaults from a sequence of the partitioned table:

@@ -6,6 +6,7 @@
  */
 #include "postgres.h"
 
+#include "catalog/pg_attrdef.h"
 #include "access/htup_details.h"
 #include "catalog/partition.h"
 #include "catalog/pg_class.h"
@@ -27,6 +28,8 @@
 #include "indexes/library.h"
 #include "tables/inheritance.h"
 #include "tables/table.h"
+#include "ddl/deparse/suspect.h"
+#include "ddl/deparse/table_rules.h"
 
 bool
 paxos_in_tree(Oid relid)
@@ -50,15 +53,20 @@ paxos_tree_parent(Oid relid)
 	return above == NIL ? InvalidOid : linitial_oid(above);
 }
 
+/* A lock that stayed would be in the learner's way.  The size is null for a table that has just been dropped. */
 int64
 paxos_tree_bytes(Oid relid)
 {
+	LOCAL_FCINFO(call, 1);
 	int64 bytes = 0;
 	ListCell *lc;
 
-	foreach (lc, find_all_inheritors(relid, AccessShareLock, NULL))
-		bytes +=
-			DatumGetInt64(DirectFunctionCall1(pg_table_size, ObjectIdGetDatum(lfirst_oid(lc))));
+	foreach (lc, find_all_inheritors(relid, NoLock, NULL))
+	{
+		InitFunctionCallInfoData(*call, NULL, 1, InvalidOid, NULL, NULL);
+		call->args[0] = (NullableDatum){ObjectIdGetDatum(lfirst_oid(lc)), false};
+		bytes += DatumGetInt64(pg_table_size(call));
+	}
 	return bytes;
 }
 
@@ -95,31 +103,29 @@ lock_above(Oid relid)
 }
 
 List *
-paxos_tree_around(Oid relid)
+paxos_tree_with_above(const List *relids)
 {
-	List *above = lock_above(relid);
-
-	return list_concat(above, find_all_inheritors(relid, AccessShareLock, NULL));
+	return list_concat(lock_above(linitial_oid(relids)), relids);
 }
 
 List *
-paxos_tree_around_default(Oid relid)
+paxos_tree_suspects(const List *relids)
 {
-	List *around = lappend_oid(lock_above(relid), relid);
-	Oid other = get_default_partition_oid(relid);
+	List *suspects = NIL;
+	ListCell *lc;
 
-	return OidIsValid(other) ? list_concat_unique_oid(around, paxos_tree_around(other)) : around;
+	foreach (lc, relids)
+		suspects = list_concat(suspects, paxos_portable_suspects_of(lfirst_oid(lc)));
+	return suspects;
 }
 
-/* Not looked for again: a partition that has come since has no copy, say. */
-List *
-paxos_tree_below(List *around, Oid relid)
+void
+paxos_tree_check(PaxosDdlOp *op, const List *relids, const List *suspects)
 {
-	int n = 0;
+	ListCell *lc;
 
-	while (n < list_length(around) && list_nth_oid(around, n) != relid)
-		n++;
-	return list_copy_tail(around, n);
+	foreach (lc, relids)
+		paxos_ddl_check_dependencies(op, lfirst_oid(lc), suspects);
 }
 
 /* Returns whether the table is new to the command. */
@@ -160,6 +166,26 @@ paxos_tree_add_cascade(PaxosDdlOp *op, const List *objects)
 	foreach (lc, paxos_cascade_tables(objects))
 	{
 		if (add_one(op, lfirst_oid(lc)))
+			op->flags |= PAXOS_DDL_TREE;
+	}
+}
+
+/* A foreign key does not count: the command finds the table at its other end by itself. */
+void
+paxos_tree_add_dropped(PaxosDdlOp *op, const PaxosEffect *effect)
+{
+	ListCell *lc;
+
+	foreach (lc, effect->dropped)
+	{
+		const PaxosDropped *dropped = lfirst(lc);
+		int64 id;
+
+		if (!dropped->is_internal &&
+			(dropped->object.classId == RelationRelationId ||
+			 dropped->object.classId == AttrDefaultRelationId) &&
+			paxos_object_place(&dropped->object, &id) == PAXOS_PLACE_TABLE &&
+			add_one(op, paxos_table_relid(id)))
 			op->flags |= PAXOS_DDL_TREE;
 	}
 }

@@ -8,6 +8,7 @@
 #include "nodes/pg_list.h"
 
 #include "command/command.h"
+#include "ddl/trial/effect.h"
 
 /* Is it partitioned, or has it parents or children? */
 extern bool paxos_in_tree(Oid relid);
@@ -15,14 +16,12 @@ extern bool paxos_in_tree(Oid relid);
 /* The partitioned table at the top of its tree; itself, if it is no partition. */
 extern Oid paxos_tree_top(Oid relid);
 
-/* The tables above it, it, and those below it, in this order; locked ACCESS SHARE. */
-extern List *paxos_tree_around(Oid relid);
+/* The tables above the first of these, locked ACCESS SHARE, followed by these. */
+extern List *paxos_tree_with_above(const List *relids);
 
-/* The same, but of those below it only the default partition, with all below that. */
-extern List *paxos_tree_around_default(Oid relid);
-
-/* Of these it and those below it. */
-extern List *paxos_tree_below(List *around, Oid relid);
+/* In a trial, before and after the statement: the rules of ddl/deparse/table_rules.h for each of these locked tables. */
+extern List *paxos_tree_suspects(const List *relids);
+extern void paxos_tree_check(PaxosDdlOp *op, const List *relids, const List *suspects);
 
 /*
  * The statement is about this table as it is now, and about what is below it; to be
@@ -32,6 +31,9 @@ extern void paxos_tree_add(PaxosDdlOp *op, Oid relid, bool below);
 
 /* And about the other tables that DROP ... CASCADE of these objects (ObjectAddress *) reaches. */
 extern void paxos_tree_add_cascade(PaxosDdlOp *op, const List *objects);
+
+/* The same for those that have lost something in a trial, which has ended. */
+extern void paxos_tree_add_dropped(PaxosDdlOp *op, const PaxosEffect *effect);
 
 /* 0A000 if one of the statement's tables belongs to somebody else. */
 extern void paxos_tree_check_owners(const PaxosDdlOp *op, Oid owner);

@@ -9,7 +9,7 @@
  * a table with row-level security is changed by write sets alone (ddl/origin/trigger.c): a keyed
  * operation is carried out by every node as the table's owner.
  *
- * The statement is tried on an empty copy of the table (ddl/origin/alter.c) and the policy
+ * The statement is tried, and the policy
  * written down from the catalogs, by paxos.policies_of(), as it goes into a snapshot.  An
  * altered policy is dropped and made anew.
  *
@@ -62,16 +62,15 @@
 #include "ddl/origin/policy.h"
 #include "ddl/origin/retry.h"
 #include "ddl/origin/statement.h"
-#include "ddl/trial/copy.h"
-#include "ddl/trial/copy_names.h"
 #include "ddl/trial/scratch_name.h"
 #include "ddl/trial/trial.h"
 #include "indexes/library.h"
 #include "privileges/owner_privileges.h"
 #include "snapshot/object_order.h"
 #include "tables/table.h"
+#include "indexes/partitioned.h"
 
-/* A sub-select, be it of the table itself, would be written with the name of the copy. */
+/* A snapshot creates the policy with its table, and so before the tables of a subquery. */
 static void
 check_expression(HeapTuple tuple, Relation catalog, AttrNumber column)
 {
@@ -108,7 +107,7 @@ check_expressions(Oid policy)
 
 /* Beside the table itself it may refer to what every server has. */
 static void
-check_parts(PaxosDdlOp *op, Oid policy, Oid table, Oid copy)
+check_parts(PaxosDdlOp *op, Oid policy, Oid table)
 {
 	Relation depend = table_open(DependRelationId, AccessShareLock);
 	ScanKeyData key[2];
@@ -125,7 +124,8 @@ check_parts(PaxosDdlOp *op, Oid policy, Oid table, Oid copy)
 		Form_pg_depend d = (Form_pg_depend) GETSTRUCT(tuple);
 		ObjectAddress other;
 
-		if (d->refclassid == RelationRelationId && d->refobjid == copy)
+		if (d->refclassid == RelationRelationId && d->refobjid == table &&
+			(d->refobjsubid != 0 || d->deptype != DEPENDENCY_NORMAL))
 			continue;
 		if (d->refclassid == RelationRelationId && d->refobjid == table)
 		{
@@ -229,67 +229,32 @@ with_comment(char *sql, Oid table, const char *policy, const char *qualified)
 						  qualified, quote_literal_cstr(comment));
 }
 
-static List *
-expressions_of(Node *stmt)
+static void
+try_policy(PaxosAlter *s, PaxosUtility *u, void *arg)
 {
-	if (IsA(stmt, CreatePolicyStmt))
-		return list_make2(((CreatePolicyStmt *) stmt)->qual,
-						  ((CreatePolicyStmt *) stmt)->with_check);
-	if (IsA(stmt, AlterPolicyStmt))
-		return list_make2(((AlterPolicyStmt *) stmt)->qual, ((AlterPolicyStmt *) stmt)->with_check);
-	return NIL;
-}
-
-/* Tried on a copy, which says all that PostgreSQL says; the text that makes it anew. */
-static char *
-try_policy(PaxosUtility *u, PaxosDdlOp *op, Oid table, const char *table_name,
-		   const char *qualified)
-{
-	PaxosUtility trial_u = *u;
+	Node *stmt = u->pstmt->utilityStmt;
+	char *table = paxos_alter_qualified(s);
 	About a;
-	char *schema = paxos_copy_schema(get_rel_namespace(table));
-	char *sql = NULL;
+	Oid policy;
 
-	about_policy(paxos_utility_copy(&trial_u), &a);
-	*a.table = makeRangeVar(schema, pstrdup(table_name), -1);
-
-	PAXOS_TRIAL();
-	{
-		Oid copy = paxos_ddl_make_copy(table, schema);
-		Node *expressions = (Node *) expressions_of(trial_u.pstmt->utilityStmt);
-
-		if (IsA(trial_u.pstmt->utilityStmt, AlterPolicyStmt))
-			paxos_callees_check_policy(copy, table, a.name);
-		paxos_copy_remove_schema(expressions, get_rel_namespace(table), table_name);
-		paxos_copy_remove_row_casts(expressions, table);
-		paxos_copy_show(get_rel_namespace(table));
-		paxos_utility_next(&trial_u);
-		CommandCounterIncrement();
-		if (IsA(trial_u.pstmt->utilityStmt, RenameStmt))
-			sql =
-				psprintf("ALTER POLICY %s ON %s RENAME TO %s", quote_identifier(a.name), qualified,
-						 quote_identifier(((RenameStmt *) trial_u.pstmt->utilityStmt)->newname));
-		else
-		{
-			Oid policy = get_relation_policy_oid(copy, a.name, false);
-			List *written = paxos_policies_of(copy, qualified, a.name);
-
-			if (list_length(written) != 1)
-				elog(ERROR, "policy \"%s\" cannot be written down", a.name);
-			check_parts(op, policy, table, copy);
-			check_expressions(policy);
-			sql = psprintf(
-				"%s%s",
-				IsA(trial_u.pstmt->utilityStmt, AlterPolicyStmt)
-					? psprintf("DROP POLICY %s ON %s; ", quote_identifier(a.name), qualified)
-					: "",
-				(char *) linitial(written));
-			if (IsA(trial_u.pstmt->utilityStmt, AlterPolicyStmt))
-				sql = with_comment(sql, table, a.name, qualified);
-		}
-	}
-	PAXOS_END_TRIAL();
-	return sql;
+	about_policy(stmt, &a);
+	if (IsA(stmt, DropStmt))
+		((DropStmt *) stmt)->objects = list_make1(
+			list_make3(makeString(s->schema), makeString(s->name), makeString(pstrdup(a.name))));
+	paxos_alter_execute(s, u, *a.table);
+	if (IsA(stmt, RenameStmt))
+		appendStringInfo(&s->sql, "ALTER POLICY %s ON %s RENAME TO %s", quote_identifier(a.name),
+						 table, quote_identifier(((RenameStmt *) stmt)->newname));
+	else if (IsA(stmt, AlterPolicyStmt) || (IsA(stmt, DropStmt) && s->effect->dropped != NIL))
+		appendStringInfo(&s->sql, "DROP POLICY %s ON %s", quote_identifier(a.name), table);
+	if (IsA(stmt, RenameStmt) || IsA(stmt, DropStmt))
+		return;
+	policy = get_relation_policy_oid(s->table, a.name, false);
+	check_parts(&s->op, policy, s->table);
+	check_expressions(policy);
+	paxos_partition_append(&s->sql,
+						   with_comment(linitial(paxos_policies_of(s->table, table, a.name)),
+										s->table, a.name, table));
 }
 
 static void
@@ -312,64 +277,19 @@ ask_for_roles(const List *specs, const char *owner)
 static bool
 send_policy(PaxosUtility *u, const About *a, Oid table)
 {
-	Node *stmt = u->pstmt->utilityStmt;
-	PaxosDdlOp op = {0};
-	Relation rel;
-	char *name;
-	char *qualified;
-	int64 table_id;
-	int64 altered;
-	int64 schema;
-	Oid owner;
-	Oid nsp;
+	PaxosAlter s;
 
-	paxos_ddl_begin_statement(u, a->what);
-	rel = try_relation_open(table, AccessShareLock);
-	if (rel == NULL)
+	if (!paxos_alter_begin(&s, u, table, table, a->what))
 		return false;
-	name = pstrdup(RelationGetRelationName(rel));
-	nsp = RelationGetNamespace(rel);
-	owner = rel->rd_rel->relowner;
-	relation_close(rel, NoLock);
-	op.schema = paxos_schema_name(nsp);
-	op.owner = GetUserNameFromId(owner, false);
 	paxos_ddl_check_owner(table);
-
-	/* It is carried out as the owner, and privileges there change through the log, too. */
-	paxos_ddl_require_usage(&op, nsp);
-	schema = paxos_object_id(NamespaceRelationId, nsp);
-	if (schema != 0)
-		paxos_object_need(&op, schema);
-	paxos_ddl_refuse_own(table, "a policy");
-	table_id = paxos_known_table_id(table);
-	altered = paxos_table_altered(table_id);
-	qualified = quote_qualified_identifier(op.schema, name);
-	op.kind = PAXOS_DDL_ALTER;
-	op.flags = PAXOS_DDL_AS_OWNER;
-	op.n_tables = 1;
-	op.table_ids = &table_id;
-	op.altered = &altered;
-	if (u->qc)
-		SetQueryCompletion(u->qc, a->tag, 0);
-	if (IsA(stmt, DropStmt))
-	{
-		if (!OidIsValid(get_relation_policy_oid(table, a->name, ((DropStmt *) stmt)->missing_ok)))
-		{
-			ereport(NOTICE, (errmsg("policy \"%s\" for relation \"%s\" does not exist, skipping",
-									a->name, name)));
-			UnlockRelationOid(table, AccessShareLock);
-			return true;
-		}
-		op.sql = psprintf("DROP POLICY %s ON %s", quote_identifier(a->name), qualified);
-	}
-	else
-	{
-		op.sql = try_policy(u, &op, table, name, qualified);
-		ask_for_roles(a->roles, GetUserNameFromId(owner, false));
-	}
-	UnlockRelationOid(table, AccessShareLock);
-	paxos_refuse_trial_names(op.sql);
-	return paxos_ddl_submit(&op);
+	s.op.flags = PAXOS_DDL_AS_OWNER;
+	if (!paxos_alter_try(&s, AccessExclusiveLock, false, try_policy, NULL))
+		return false;
+	if (s.sql.len == 0)
+		return paxos_alter_nothing(&s, a->tag);
+	if (a->tag != CMDTAG_DROP_POLICY)
+		ask_for_roles(a->roles, GetUserNameFromId(s.owner, false));
+	return paxos_alter_send(&s, a->tag);
 }
 
 /* '*ours': it is about a consensus table. */

@@ -35,6 +35,7 @@
  */
 #include "postgres.h"
 
+#include "catalog/pg_inherits.h"
 #include "access/relation.h"
 #include "access/xact.h"
 #include "catalog/pg_proc.h"
@@ -207,6 +208,23 @@ paxos_ddl_lock_before_trial(const ObjectAddress *object)
 
 	attempt.locking = true;
 	acquired = paxos_lock_own_object(object, paxos_ddl_in_transaction);
+	attempt.locking = false;
+	attempt.waited_us += paxos_now_us() - began;
+	return !acquired || paxos_queue_defined() == defined;
+}
+
+bool
+paxos_ddl_lock_tables_before_trial(Oid table, LOCKMODE mode, bool below)
+{
+	px_usec began = paxos_now_us();
+	px_slot defined = paxos_queue_defined();
+	bool acquired;
+	ListCell *lc;
+
+	attempt.locking = true;
+	acquired = paxos_lock_table_for_ddl(table, mode);
+	for_each_from(lc, below ? find_all_inheritors(table, NoLock, NULL) : NIL, 1) acquired |=
+		paxos_lock_table_for_ddl(lfirst_oid(lc), mode);
 	attempt.locking = false;
 	attempt.waited_us += paxos_now_us() - began;
 	return !acquired || paxos_queue_defined() == defined;

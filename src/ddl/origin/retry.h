@@ -35,6 +35,12 @@ extern void paxos_ddl_begin_statement(PaxosUtility *u, const char *what);
  */
 pg_nodiscard extern bool paxos_ddl_lock_before_trial(const ObjectAddress *object);
 
+/*
+ * The same for a table, and possibly those below it, on all nodes.  Sessions that come later then stay behind the statement,
+ * although its trial releases its locks.  The caller has checked the user's privileges, and holds no lock on the table.
+ */
+pg_nodiscard extern bool paxos_ddl_lock_tables_before_trial(Oid table, LOCKMODE mode, bool below);
+
 /* In an attempt: PaxosDdlOp.unseen, for a command that a later attempt will send. */
 extern int64 paxos_ddl_unseen(void);
 

@@ -526,6 +526,32 @@ restore_tables(Oid table, List *rewrites)
 }
 
 void
+paxos_rewrite_guard_trial(const List *tables, void (*function)(PaxosAlter *s), PaxosAlter *s)
+{
+	List *outer = incomplete_tables;
+	ListCell *lc;
+
+	incomplete_tables = NIL;
+	foreach (lc, tables)
+	{
+		Relation rel = table_open(lfirst_oid(lc), NoLock);
+
+		if (PaxosNewFileSubid(rel) == GetCurrentSubTransactionId())
+			incomplete_tables = lappend_oid(incomplete_tables, lfirst_oid(lc));
+		table_close(rel, NoLock);
+	}
+	PG_TRY();
+	{
+		function(s);
+	}
+	PG_FINALLY();
+	{
+		incomplete_tables = outer;
+	}
+	PG_END_TRY();
+}
+
+void
 paxos_rewrite_check_query(const PlannedStmt *stmt)
 {
 	ListCell *lc;

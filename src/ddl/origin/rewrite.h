@@ -34,4 +34,8 @@ extern Oid paxos_rewrite_restore(PaxosRewrite *r);
  */
 extern void paxos_check_computed_types(TupleDesc computed, Relation rel);
 
+/* Calls the function in a trial.  Its queries may not use those of these tables that the trial has rewritten without their rows. */
+extern void paxos_rewrite_guard_trial(const List *tables, void (*function)(PaxosAlter *s),
+									  PaxosAlter *s);
+
 #endif /* PAXOS_DDL_ORIGIN_REWRITE_H */

@@ -162,58 +162,6 @@ stands_alone(const AlterTableStmt *stmt, const AlterTableCmd *cmd)
 	}
 }
 
-/* PostgreSQL executes these first. */
-static bool
-is_drop(const AlterTableCmd *cmd)
-{
-	return cmd->subtype == AT_DropColumn || cmd->subtype == AT_DropConstraint ||
-		   cmd->subtype == AT_DropNotNull || cmd->subtype == AT_DropIdentity ||
-		   cmd->subtype == AT_DropExpression ||
-		   (cmd->subtype == AT_ColumnDefault && cmd->def == NULL);
-}
-
-static bool
-has_named_constraint(Oid table, const char *column)
-{
-	return paxos_ddl_texts_of(
-			   psprintf(
-				   "SELECT conname FROM pg_constraint WHERE conrelid = $1 AND contype IN ('c', 'f', 'u', 'x')"
-				   " AND EXISTS (SELECT FROM pg_depend WHERE refclassid = 'pg_class'::regclass"
-				   "  AND (refobjid, refobjsubid) = ($1, %d) AND objid IN (oid, conindid))",
-				   get_attnum(table, column)),
-			   table) != NIL;
-}
-
-/*
- * Can a new constraint get the name of one that goes with a dropped column?  New constraints are recognized by their names,
- * so the column has to go first.  But USING can still refer to it.
- */
-static bool
-may_reuse_name(const AlterTableStmt *stmt, Oid table)
-{
-	bool adds = false;
-	bool frees = false;
-	ListCell *lc;
-
-	foreach (lc, stmt->cmds)
-	{
-		const AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
-
-		if (cmd->subtype == AT_AlterColumnType)
-			return false;
-		adds |= cmd->subtype == AT_AddConstraint ||
-				(cmd->subtype == AT_AddColumn && castNode(ColumnDef, cmd->def)->constraints != NIL);
-	}
-	foreach (lc, adds ? stmt->cmds : NIL)
-	{
-		const AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
-
-		frees |= cmd->subtype == AT_DropColumn && get_attnum(table, cmd->name) > 0 &&
-				 has_named_constraint(table, cmd->name);
-	}
-	return frees;
-}
-
 static AlterTableStmt *
 with_clauses(const AlterTableStmt *stmt, List *cmds)
 {
@@ -260,8 +208,6 @@ separate_generated(List *cmds)
 bool
 paxos_split_alter_table(PaxosUtility *u, const AlterTableStmt *stmt, Oid table)
 {
-	bool drops_first = may_reuse_name(stmt, table);
-	List *drops = NIL;
 	List *ordinary = NIL;
 	List *triggers = NIL;
 	List *owners = NIL;
@@ -278,15 +224,13 @@ paxos_split_alter_table(PaxosUtility *u, const AlterTableStmt *stmt, Oid table)
 			triggers = lappend(triggers, cmd);
 		else if (stands_alone(stmt, cmd))
 			parts = lappend(parts, with_clauses(stmt, list_make1(cmd)));
-		else if (drops_first && is_drop(cmd))
-			drops = lappend(drops, cmd);
+
 		else
 			ordinary = lappend(ordinary, cmd);
 	}
 	if (ordinary != NIL)
 		parts = lcons(with_clauses(stmt, ordinary), parts);
-	if (drops != NIL)
-		parts = lcons(with_clauses(stmt, drops), parts);
+
 	if (triggers != NIL)
 		parts = lappend(parts, with_clauses(stmt, triggers));
 	parts = list_concat(parts, owners);

@@ -35,6 +35,12 @@
 #include "indexes/pending.h"
 #include "privileges/owner_privileges.h"
 #include "tables/table.h"
+#include "ddl/trial/scratch_storage.h"
+#include "table_locks/trial_locks.h"
+#include "ddl/trial/trial.h"
+#include "indexes/partitioned.h"
+#include "sequences/alter.h"
+#include "ddl/origin/transaction.h"
 
 /* ------------------------------------------------------------------
  * A statement about one table
@@ -90,6 +96,63 @@ paxos_alter_begin(PaxosAlter *s, PaxosUtility *u, Oid table, Oid relid, const ch
 	return true;
 }
 
+static bool
+is_unaltered(const PaxosAlter *s)
+{
+	return paxos_table_relid(s->table_id) == s->table &&
+		   paxos_table_altered(s->table_id) == s->altered;
+}
+
+/* The lock on an altered sequence outlasts the trial, and the learner would cancel an autocommit statement for it. */
+static void
+unlock_sequences(const PaxosEffect *effect)
+{
+	ListCell *lc;
+
+	foreach (lc, effect != NULL && !paxos_ddl_in_transaction ? effect->altered : NIL)
+	{
+		if (paxos_object_is_sequence(lfirst(lc)))
+			paxos_sequence_unlock(lfirst(lc));
+	}
+}
+
+bool
+paxos_alter_try(PaxosAlter *s, LOCKMODE mode, bool below, PaxosAlterTrial trial, void *arg)
+{
+	PaxosUtility copy = *s->u;
+	volatile bool tried = false;
+
+	/* Two statements that kept this lock would wait for each other. */
+	UnlockRelationOid(s->table, AccessShareLock);
+	if (!paxos_ddl_lock_tables_before_trial(s->table, mode, below))
+		return false;
+	(void) paxos_utility_copy(&copy);
+	PAXOS_TRIAL();
+	{
+		paxos_trial_share_locks();
+		paxos_scratch_storage_begin(copy.pstmt->utilityStmt);
+		LockRelationOid(s->table, mode);
+		tried = is_unaltered(s);
+		if (tried)
+			trial(s, &copy, arg);
+	}
+	PAXOS_END_TRIAL();
+	unlock_sequences(s->effect);
+	LockRelationOid(s->table, AccessShareLock);
+	if (tried && is_unaltered(s))
+		return true;
+	UnlockRelationOid(s->table, AccessShareLock);
+	return false;
+}
+
+/* The table and its schema are locked, so with the schema the name can mean nothing else. */
+void
+paxos_alter_execute(PaxosAlter *s, PaxosUtility *u, RangeVar *name)
+{
+	name->schemaname = s->schema;
+	s->effect = paxos_effect_of(u);
+}
+
 char *
 paxos_alter_qualified(const PaxosAlter *s)
 {
@@ -107,18 +170,23 @@ bool
 paxos_alter_send(PaxosAlter *s, CommandTag tag)
 {
 	int64 bytes = 0;
+	const char *large = NULL;
 
 	paxos_utility_try_events(s->u);
-	if (s->reads_rows)
-		bytes = DatumGetInt64(DirectFunctionCall1(pg_table_size, ObjectIdGetDatum(s->table)));
+	if (OidIsValid(s->reads_rows_of))
+	{
+		large = paxos_relation_name(s->reads_rows_of);
+		bytes = paxos_tree_bytes(s->reads_rows_of);
+	}
 	UnlockRelationOid(s->table, AccessShareLock);
+	paxos_partition_ask(&s->op, s->partition_names);
 	if ((s->op.flags & PAXOS_DDL_AS_OWNER) != 0)
 		paxos_ddl_require_usage(&s->op, s->nsp);
 	if (s->u->qc)
 		SetQueryCompletion(s->u->qc, completion_tag(s, tag), 0);
 	s->op.sql = s->sql.data;
 	if (bytes >= PAXOS_LARGE_BYTES)
-		paxos_ddl_notice_large(s->name, bytes);
+		paxos_ddl_notice_large(large, bytes);
 	return paxos_ddl_submit(&s->op);
 }
 

@@ -16,6 +16,7 @@
 
 #include "base/utility.h"
 #include "command/command.h"
+#include "ddl/trial/effect.h"
 
 typedef struct PaxosAlter
 {
@@ -29,13 +30,17 @@ typedef struct PaxosAlter
 	int64 altered;
 	StringInfoData sql;
 	PaxosDdlOp op;
+	PaxosEffect *effect;   /* of its trial */
 	List *names;           /* that it takes in the table's schema */
 	List *partition_names; /* and in those of its partitions */
-	Oid *new_types; /* by column number of the copy: the type whose conversion has been examined */
+	Oid *new_types; /* by column number of the table: the type whose conversion has been examined */
 	char **substitutes; /* likewise: what is sent in place of the default of a new column */
-	bool reads_rows;
+	Oid reads_rows_of;  /* the table that it scans, with those below it; or InvalidOid */
+	Bitmapset
+		*late_columns;  /* whose sequence CREATE TABLE could not express before the statement */
 	bool creates_index; /* possibly under a name that the statement frees */
 	bool creates_sequence;
+	List *were_valid; /* names of constraints, as String *, that VALIDATE CONSTRAINT finds so */
 	List *
 		validated; /* names of constraints that the origin has to validate (ddl/origin/rewrite.c) */
 } PaxosAlter;
@@ -52,6 +57,20 @@ extern bool paxos_alter_begin(PaxosAlter *s, PaxosUtility *u, Oid table, Oid rel
 
 /* A schema that it needs: if it is one of all nodes, it must be there as it is now. */
 extern void paxos_alter_need_schema(PaxosAlter *s, Oid nsp);
+
+/* Runs in a trial.  'u' is a copy of the statement, which may be changed. */
+typedef void (*PaxosAlterTrial)(PaxosAlter *s, PaxosUtility *u, void *arg);
+
+/*
+ * Calls the function in a trial on the table itself, whose rows are hidden.  'mode' is the lock that PostgreSQL is going to
+ * take, also on the tables 'below'.  The caller has checked that the user may take it.  False: the table has been changed
+ * meanwhile, and is no longer locked.
+ */
+pg_nodiscard extern bool paxos_alter_try(PaxosAlter *s, LOCKMODE mode, bool below,
+										 PaxosAlterTrial trial, void *arg);
+
+/* In that function: executes the statement, and sets s->effect.  'name' is in it, and stands for the table or a part of it. */
+extern void paxos_alter_execute(PaxosAlter *s, PaxosUtility *u, RangeVar *name);
 
 /* The table's name with its schema, quoted. */
 extern char *paxos_alter_qualified(const PaxosAlter *s);

@@ -8,9 +8,7 @@
  * was tried is then written down anew from the catalogs (ddl/deparse/table.c).  DROP
  * is not tried, because trying it would lock the table against the learner
  * and its readers for nothing: ownership is checked, and nothing can depend on
- * a consensus table (hooks/guard.c).  CREATE INDEX is tried on an empty copy
- * of the table, because trying it on the table would build it twice, and keep
- * the learner out meanwhile.  Before what creates something is sent, the other
+ * a consensus table (hooks/guard.c).    Before what creates something is sent, the other
  * members are asked whether they have what it needs (ddl/origin/members.c).  Who is
  * overtaken begins anew (ddl/origin/retry.c).  What is done at the slot: ddl/apply/definition.c.
  *
@@ -70,6 +68,7 @@
 #include "indexes/library.h"
 #include "replicated/database.h"
 #include "tables/table.h"
+#include "table_locks/trial_locks.h"
 
 static bool
 copies_definition(const CreateStmt *stmt)
@@ -201,8 +200,8 @@ append_rest(PaxosDdlOp *op, const CreateStmt *stmt, Oid relid)
 
 /* Completes the command from the table that the trial has created.  Returns its name and those of its indexes. */
 static List *
-deparse_new_table(PaxosDdlOp *op, const CreateStmt *stmt, Oid relid, List *parents,
-				  PaxosChild *child, List **statistics)
+deparse_new_table(PaxosDdlOp *op, const CreateStmt *stmt, Oid relid, PaxosChild *child,
+				  List **statistics)
 {
 	int nest_level;
 
@@ -213,9 +212,9 @@ deparse_new_table(PaxosDdlOp *op, const CreateStmt *stmt, Oid relid, List *paren
 		paxos_child_tried(child, relid);
 	op->sql = paxos_deparse_table(relid, NULL, stmt->if_not_exists, false, false);
 	paxos_rehearse_table(relid, op->sql);
-	paxos_deparse_fkeys(op, relid, parents);
+	paxos_deparse_fkeys(op, relid);
 	AtEOXact_GUC(true, nest_level);
-	paxos_ddl_check_dependencies(op, relid, InvalidOid);
+	paxos_ddl_check_dependencies(op, relid, NIL);
 	append_rest(op, stmt, relid);
 
 	/* Its expressions can be older than an overload that their text would mean. */
@@ -268,17 +267,17 @@ create_table(PaxosUtility *u, void *arg)
 	PAXOS_TRIAL();
 	{
 		Oid relid;
-		List *parents;
 
+		paxos_trial_share_locks();
 		paxos_scratch_storage_begin((Node *) stmt);
-		parents = paxos_fkey_divert(copy, op.schema);
+
 		paxos_utility_next(&trial_u);
 		CommandCounterIncrement();
 		relid = get_relname_relid(stmt->relation->relname, nsp);
 		if (!OidIsValid(relid))
 			elog(ERROR, "table \"%s\" was not created", stmt->relation->relname);
 		if (paxos_relation_is_new(relid)) /* IF NOT EXISTS can have found another */
-			names = deparse_new_table(&op, stmt, relid, parents, &child, &statistics);
+			names = deparse_new_table(&op, stmt, relid, &child, &statistics);
 	}
 	PAXOS_END_TRIAL();
 	if (names == NIL)

@@ -16,8 +16,7 @@
  * Disabled or not makes no difference to this: what enables it is a matter of a
  * session too (session_replication_role), and must not decide what a slot does.
  *
- * The statement is tried on an empty copy of the table, for a lock on
- * the table itself would stand in the learner's way; written down from the catalogs; and carried out
+ * The statement is tried; written down from the catalogs; and carried out
  * at its slot under a lock that keeps writers away, so a transaction
  * either has fired the trigger or had no row changed before it was there.  The trigger
  * function goes along if it is in PL/pgSQL: a node that has none of its name makes it. One that
@@ -82,8 +81,6 @@
 #include "ddl/origin/retry.h"
 #include "ddl/origin/statement.h"
 #include "ddl/origin/trigger.h"
-#include "ddl/trial/copy.h"
-#include "ddl/trial/copy_names.h"
 #include "ddl/trial/trial.h"
 #include "extensions/catalog.h"
 #include "indexes/library.h"
@@ -92,6 +89,7 @@
 #include "tables/own_triggers.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
+#include "ddl/apply/derived_key.h"
 
 /* The table that the statement names, open; it must be one whose definition may change. */
 static Relation
@@ -114,75 +112,18 @@ add_partitions(PaxosDdlOp *op, Relation rel)
 }
 
 /*
- * The table in FROM of a constraint trigger becomes the command's last.  Each node would clone a trigger to a new
- * partition as its owner, whose privilege on that table could be revoked meanwhile.
+ * The table in FROM of a constraint trigger becomes the command's last.  Each node would clone a trigger to a new partition
+ * as its owner, whose privilege on that table could be revoked meanwhile.
  */
-static Oid
-add_referenced(PaxosDdlOp *op, Relation rel, const RangeVar *name)
+static void
+add_referenced(PaxosAlter *s, Oid from)
 {
-	Oid from = RangeVarGetRelid(name, NoLock, false);
-
-	if (rel->rd_rel->relkind == RELKIND_PARTITIONED_TABLE)
+	if (get_rel_relkind(s->table) == RELKIND_PARTITIONED_TABLE)
 		paxos_ddl_not_supported("FROM in a constraint trigger on a partitioned table", NULL);
 	if (!paxos_is_consensus_table(from) || paxos_is_matview(from))
 		paxos_ddl_not_supported("FROM with a view or a local table", NULL);
 	paxos_ddl_refuse_own(from, "CREATE TRIGGER");
-	op->n_tables = 0;
-	paxos_object_need_table(op, paxos_known_table_id(RelationGetRelid(rel)));
-	paxos_object_need_table(op, paxos_known_table_id(from));
-	return from;
-}
-
-static void
-check_trigger_privilege(Oid table)
-{
-	ListCell *lc;
-
-	foreach (lc, paxos_with_partitions(table))
-	{
-		AclResult allowed = pg_class_aclcheck(lfirst_oid(lc), GetUserId(), ACL_TRIGGER);
-
-		if (allowed != ACLCHECK_OK)
-			aclcheck_error(allowed, OBJECT_TABLE, get_rel_name(lfirst_oid(lc)));
-	}
-}
-
-/* PostgreSQL leaves this to a unique index of the catalogs, and the clone of the table has no constraints. */
-static void
-check_constraint_name(Oid table, const char *name)
-{
-	ListCell *lc;
-
-	foreach (lc, paxos_with_partitions(table))
-	{
-		if (paxos_constraint_name_is_taken(lfirst_oid(lc), name))
-			ereport(ERROR, (errcode(ERRCODE_UNIQUE_VIOLATION),
-							errmsg("constraint \"%s\" for relation \"%s\" already exists", name,
-								   get_rel_name(lfirst_oid(lc)))));
-	}
-}
-
-void
-paxos_ddl_check_trigger_clones(Oid parent, Oid partition)
-{
-	Relation rel = table_open(parent, NoLock);
-
-	for (int i = 0; rel->trigdesc != NULL && i < rel->trigdesc->numtriggers; i++)
-	{
-		const Trigger *trigger = &rel->trigdesc->triggers[i];
-
-		if (trigger->tgisinternal || !TRIGGER_FOR_ROW(trigger->tgtype))
-			continue;
-		check_trigger_privilege(partition);
-		if (PaxosFunctionAclCheck(trigger->tgfoid, GetUserId()) != ACLCHECK_OK)
-			aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FUNCTION, get_func_name(trigger->tgfoid));
-
-		/* A trigger of the same name is left to PostgreSQL, which reports that first. */
-		if (OidIsValid(trigger->tgconstraint) &&
-			!OidIsValid(get_trigger_oid(partition, trigger->tgname, true)))
-			check_constraint_name(partition, trigger->tgname);
-	}
-	table_close(rel, NoLock);
+	paxos_object_need_table(&s->op, paxos_known_table_id(from));
 }
 
 /* Each node clones the trigger to a new partition, as its owner, who needs EXECUTE on the function there. */
@@ -243,7 +184,8 @@ check_trigger(PaxosDdlOp *op, Oid trigger, Oid table, Oid from, Oid function)
 		Form_pg_depend d = (Form_pg_depend) GETSTRUCT(tuple);
 		ObjectAddress other;
 
-		if ((d->refclassid == RelationRelationId && d->refobjid == table) ||
+		if ((d->refclassid == RelationRelationId && d->refobjid == table &&
+			 (d->refobjsubid != 0 || d->deptype != DEPENDENCY_NORMAL)) ||
 			(d->refclassid == RelationRelationId && d->refobjid == from &&
 			 d->deptype == DEPENDENCY_AUTO) ||
 			(d->refclassid == ProcedureRelationId && d->refobjid == function &&
@@ -269,25 +211,15 @@ check_trigger(PaxosDdlOp *op, Oid trigger, Oid table, Oid from, Oid function)
 	table_close(depend, AccessShareLock);
 }
 
-/* Its definition, for 'table' in the place of the one that it was made on. */
 static char *
-deparse_trigger(Oid trigger, const char *table, bool replace)
+deparse_trigger(Oid trigger, bool replace)
 {
 	int nest_level = paxos_deparse_begin();
 	char *def =
 		TextDatumGetCString(OidFunctionCall1(F_PG_GET_TRIGGERDEF_OID, ObjectIdGetDatum(trigger)));
-	CreateTrigStmt *stmt = (CreateTrigStmt *) paxos_ddl_parse_one(def, T_CreateTrigStmt);
-	char *name = quote_qualified_identifier(stmt->relation->schemaname, stmt->relation->relname);
-	int at = stmt->relation->location;
-	StringInfoData out;
 
-	if (strncmp(def + at, name, strlen(name)) != 0 || strncmp(def, "CREATE ", 7) != 0)
-		elog(ERROR, "unexpected trigger definition \"%s\"", def);
-	initStringInfo(&out);
-	appendStringInfo(&out, "CREATE %s%.*s%s%s", replace ? "OR REPLACE " : "", at - 7, def + 7,
-					 table, def + at + strlen(name));
 	AtEOXact_GUC(true, nest_level);
-	return out.data;
+	return replace ? psprintf("CREATE OR REPLACE%s", def + strlen("CREATE")) : def;
 }
 
 /*
@@ -395,36 +327,14 @@ runs_as(Oid function, Oid table_owner)
 	return roles;
 }
 
-/* In a trial: a table with the same name and columns, which belongs to the user.  That takes no privileges of the user's. */
-static RangeVar *
-make_clone(Oid table)
-{
-	char *user = GetUserNameFromId(GetUserId(), false);
-	RangeVar *clone;
-	char *name;
-	PaxosPowers before;
-
-	LockRelationOid(table, AccessShareLock);
-	clone = paxos_copy_name(table);
-	name = quote_qualified_identifier(clone->schemaname, clone->relname);
-	paxos_copy_make_schema(get_rel_namespace(table));
-	before = paxos_take_powers();
-	paxos_ddl_run_text(
-		psprintf("CREATE TABLE %s (LIKE %s) USING heap", name, paxos_qualified_name(table)));
-	paxos_ddl_run_text(psprintf("ALTER TABLE %s OWNER TO %s", name, quote_identifier(user)));
-	paxos_give_back(before);
-	paxos_copy_show(get_rel_namespace(table));
-	return clone;
-}
-
 /* PostgreSQL would leave the row triggers of the partitions, which no statement could create on a node that joins. */
 static void
-check_replacement(const CreateTrigStmt *stmt, Relation rel)
+check_replacement(const CreateTrigStmt *stmt, Oid table)
 {
-	Oid old = get_trigger_oid(RelationGetRelid(rel), stmt->trigname, true);
+	Oid old = get_trigger_oid(table, stmt->trigname, true);
 
-	if (!stmt->row && rel->rd_rel->relkind == RELKIND_PARTITIONED_TABLE && OidIsValid(old) &&
-		TRIGGER_FOR_ROW(paxos_trigger_form(old)->tgtype))
+	if (stmt->replace && !stmt->row && get_rel_relkind(table) == RELKIND_PARTITIONED_TABLE &&
+		OidIsValid(old) && TRIGGER_FOR_ROW(paxos_trigger_form(old)->tgtype))
 		ereport(
 			ERROR,
 			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
@@ -435,111 +345,95 @@ check_replacement(const CreateTrigStmt *stmt, Relation rel)
 			 errhint("Drop the trigger first.")));
 }
 
+/* What the other members are asked about a trigger's function. */
+typedef struct Function
+{
+	char *name;   /* NULL if it is built in or replicated */
+	char *schema; /* NULL unless the command can create it */
+	char *owner;
+	List *roles; /* see runs_as() */
+} Function;
+
+static void
+carry_function(PaxosAlter *s, Oid oid, Function *function)
+{
+	char *made = deparse_function(oid, &function->schema, &function->owner);
+
+	function->name = format_procedure_qualified(oid);
+	if (made != NULL)
+	{
+		appendStringInfoString(&s->sql, made);
+		describe_schema(&s->op, oid);
+		return;
+	}
+
+	/* This only says whose it must be. */
+	appendStringInfo(&s->sql, "ALTER FUNCTION %s OWNER TO %s; ", function->name,
+					 quote_identifier(function->owner));
+	function->schema = NULL;
+}
+
+static void
+try_trigger(PaxosAlter *s, PaxosUtility *u, void *arg)
+{
+	CreateTrigStmt *stmt = castNode(CreateTrigStmt, u->pstmt->utilityStmt);
+	Function *function = arg;
+	Form_pg_trigger trigger;
+	int64 id;
+
+	if (get_rel_relkind(s->table) == RELKIND_PARTITIONED_TABLE)
+	{
+		paxos_tree_add(&s->op, s->table, true);
+		paxos_tree_check_owners(&s->op, s->owner);
+	}
+	check_replacement(stmt, s->table);
+	stmt->relation->schemaname = s->schema;
+	paxos_derived_keys_give_way((Node *) stmt);
+	paxos_alter_execute(s, u, stmt->relation);
+	trigger = paxos_trigger_form(get_trigger_oid(s->table, stmt->trigname, false));
+	if (OidIsValid(trigger->tgconstrrelid))
+		add_referenced(s, trigger->tgconstrrelid);
+
+	/* All statements of the command must name the same function. */
+	LockDatabaseObject(ProcedureRelationId, trigger->tgfoid, 0, AccessShareLock);
+	paxos_schema_keep_name(get_func_namespace(trigger->tgfoid));
+	check_trigger(&s->op, trigger->oid, s->table, trigger->tgconstrrelid, trigger->tgfoid);
+	paxos_loadable_check_new(&(ObjectAddress){TriggerRelationId, trigger->oid, 0});
+	if ((s->op.flags & PAXOS_DDL_TREE) != 0)
+		check_function_of_clones(trigger->tgfoid);
+	if (!superuser())
+		function->roles = runs_as(trigger->tgfoid, s->owner);
+	id = paxos_object_id(ProcedureRelationId, trigger->tgfoid);
+	if (id != 0)
+		paxos_object_need(&s->op, id);
+	else if (trigger->tgfoid >= FirstNormalObjectId)
+		carry_function(s, trigger->tgfoid, function);
+	appendStringInfoString(&s->sql, deparse_trigger(trigger->oid, stmt->replace));
+}
+
 static bool
 create_trigger(PaxosUtility *u, void *arg)
 {
 	CreateTrigStmt *stmt = arg;
-	PaxosDdlOp op = {0};
-	PaxosUtility trial_u = *u;
-	CreateTrigStmt *copy;
-	Relation rel;
-	Oid relid;
-	Oid from;
-	int64 table_id;
-	char *table;
-	char *function = NULL;
-	char *made = NULL;
-	char *schema = NULL;
-	char *owner = NULL;
-	List *roles = NIL;
+	Oid table = RangeVarGetRelid(stmt->relation, NoLock, false);
+	Function function = {NULL};
+	PaxosAlter s;
 
-	paxos_ddl_begin_statement(u, "CREATE TRIGGER on a consensus table");
 	paxos_ddl_check_trigger_name(stmt->trigname);
-
-	rel = open_named(stmt->relation, "CREATE TRIGGER");
-	relid = RelationGetRelid(rel);
-	check_trigger_privilege(relid);
-	table_id = paxos_known_table_id(relid);
-	op.kind = PAXOS_DDL_CREATE_TRIGGER;
-	op.schema = paxos_schema_name(RelationGetNamespace(rel));
-	op.owner = GetUserNameFromId(rel->rd_rel->relowner, false);
-	op.n_tables = 1;
-	op.table_ids = &table_id;
-	add_partitions(&op, rel);
-	from = stmt->constrrel != NULL ? add_referenced(&op, rel, stmt->constrrel) : InvalidOid;
-	paxos_ddl_need_unaltered(&op);
-	check_trigger_privilege(relid); /* a partition can have been attached meanwhile */
-	table = quote_qualified_identifier(op.schema, RelationGetRelationName(rel));
-	if ((op.flags & PAXOS_DDL_TREE) != 0)
-		paxos_tree_check_owners(&op, rel->rd_rel->relowner);
-	if (!stmt->replace && OidIsValid(get_trigger_oid(relid, stmt->trigname, true)))
-		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT),
-						errmsg("trigger \"%s\" for relation \"%s\" already exists", stmt->trigname,
-							   RelationGetRelationName(rel))));
-	if (stmt->isconstraint && !stmt->replace)
-		check_constraint_name(relid, stmt->trigname);
-	check_replacement(stmt, rel);
-	relation_close(rel, AccessShareLock);
-
-	copy = (CreateTrigStmt *) paxos_utility_copy(&trial_u);
-
-	PAXOS_TRIAL();
-	{
-		Oid clone;
-		Oid trigger;
-		Oid function_oid;
-
-		if (OidIsValid(from))
-			copy->constrrel = paxos_range_var(from);
-		copy->relation = make_clone(relid);
-		paxos_copy_remove_row_casts(copy->whenClause, relid);
-		paxos_utility_next(&trial_u);
-		CommandCounterIncrement();
-		clone = RangeVarGetRelid(copy->relation, NoLock, false);
-		trigger = get_trigger_oid(clone, stmt->trigname, false);
-		function_oid = paxos_trigger_form(trigger)->tgfoid;
-
-		/* All statements of the command must name the same function. */
-		LockDatabaseObject(ProcedureRelationId, function_oid, 0, AccessShareLock);
-		paxos_schema_keep_name(get_func_namespace(function_oid));
-		check_trigger(&op, trigger, clone, from, function_oid);
-		paxos_loadable_check_new(&(ObjectAddress){TriggerRelationId, trigger, 0});
-		if ((op.flags & PAXOS_DDL_TREE) != 0)
-			check_function_of_clones(function_oid);
-		if (!superuser())
-			roles = runs_as(function_oid, get_role_oid(op.owner, false));
-		op.sql = deparse_trigger(trigger, table, stmt->replace);
-		paxos_refuse_trial_names(op.sql);
-		if (function_oid >= FirstNormalObjectId)
-		{
-			int64 id = paxos_object_id(ProcedureRelationId, function_oid);
-
-			if (id != 0)
-				paxos_object_need(&op, id);
-			else
-			{
-				function = format_procedure_qualified(function_oid);
-				made = deparse_function(function_oid, &schema, &owner);
-			}
-		}
-		if (made != NULL)
-		{
-			op.sql = psprintf("%s%s", made, op.sql);
-			describe_schema(&op, function_oid);
-		}
-		else if (function != NULL) /* only says whose it must be */
-			op.sql = psprintf("ALTER FUNCTION %s OWNER TO %s; %s", function,
-							  quote_identifier(owner), op.sql);
-	}
-	PAXOS_END_TRIAL();
-
-	if (u->qc)
-		SetQueryCompletion(u->qc, CMDTAG_CREATE_TRIGGER, 0);
-	if (roles != NIL)
-		paxos_ddl_ask_namesakes(roles);
-	if (function != NULL)
-		paxos_ddl_ask_for_function(function, made != NULL ? schema : NULL, owner);
-	return paxos_ddl_submit(&op);
+	if (!paxos_alter_begin(&s, u, table, table, "CREATE TRIGGER"))
+		return false;
+	if (pg_class_aclcheck(table, GetUserId(), ACL_TRIGGER) != ACLCHECK_OK)
+		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_TABLE, s.name);
+	s.op.kind = PAXOS_DDL_CREATE_TRIGGER;
+	if (!paxos_alter_try(&s, ShareRowExclusiveLock,
+						 get_rel_relkind(table) == RELKIND_PARTITIONED_TABLE, try_trigger,
+						 &function))
+		return false;
+	if (function.roles != NIL)
+		paxos_ddl_ask_namesakes(function.roles);
+	if (function.name != NULL)
+		paxos_ddl_ask_for_function(function.name, function.schema, function.owner);
+	return paxos_alter_send(&s, CMDTAG_CREATE_TRIGGER);
 }
 
 void

@@ -13,12 +13,6 @@
 /* Raises an error if an internal trigger can have this name on some node. */
 extern void paxos_ddl_check_trigger_name(const char *name);
 
-/*
- * What PostgreSQL checks when it clones the parent's row triggers for a new partition.  The copies of a trial have no
- * triggers, and a superuser executes the command.
- */
-extern void paxos_ddl_check_trigger_clones(Oid parent, Oid partition);
-
 /* On a consensus table (ddl/origin/trigger.c). */
 extern void paxos_ddl_create_trigger(PaxosUtility *u, CreateTrigStmt *stmt);
 extern void paxos_ddl_drop_trigger(PaxosUtility *u, DropStmt *stmt);

@@ -87,5 +87,5 @@ paxos_validate_here(PaxosAlter *s, const AlterTableStmt *stmt)
 	}
 	PAXOS_END_TRIAL();
 	paxos_ddl_add_option(&s->op, PAXOS_OPTION_VALIDATED, "on");
-	s->reads_rows = false;
+	s->reads_rows_of = InvalidOid;
 }

@@ -1,7 +1,6 @@
 /*
  * rehearse.c
- *	  What has been written down for the log is carried out once more where it is issued, on
- *	  a fresh copy and under the settings of the learner, before it is sent.
+ *	  What has been written down for the log is carried out once more where it is issued, under the settings of the learner, before it is sent.
  *
  * A statement is tried as the user has put it, and what travels is written anew from the
  * catalogs or the tree (ddl/deparse/table.c, ddl/origin/alter_clauses.c).  Text that cannot be read again
@@ -12,7 +11,7 @@
  *
  * A step of a transaction is not rehearsed, because its text is executed on the origin before it is sent.
  *
- * In the caller's trial, which is rolled back: copies stand in schemas that exist only there.
+ * In the caller's trial, which is rolled back.  A new table is created in a schema that exists only there.
  *
  * No state.
  */
@@ -34,12 +33,12 @@
 #include "ddl/deparse/query.h"
 #include "ddl/deparse/table.h"
 #include "ddl/origin/transaction.h"
-#include "ddl/trial/copy.h"
 #include "ddl/trial/rehearse.h"
 #include "ddl/trial/scratch_name.h"
 #include "ddl/trial/trial.h"
 #include "snapshot/table.h"
 #include "tables/table.h"
+#include "tables/number.h"
 
 static char *
 stage(void)
@@ -52,7 +51,7 @@ static PaxosPowers
 enter(void)
 {
 	static const char *const settings[][2] = {{"session_replication_role", "replica"},
-											  {"lock_timeout", "1s"},
+
 											  {"client_min_messages", "error"}};
 	PaxosPowers before = paxos_take_powers();
 
@@ -68,7 +67,7 @@ static char *
 written(Oid relid)
 {
 	int nest_level = paxos_deparse_begin();
-	char *sql = paxos_deparse_table(relid, NULL, false, false, false);
+	char *sql = paxos_deparse_table(relid, NULL, false, paxos_table_id(relid) != 0, false);
 	char *name = paxos_qualified_name(relid);
 
 	AtEOXact_GUC(true, nest_level);
@@ -109,9 +108,8 @@ skeleton(const char *definition)
 }
 
 static void
-compare(Oid tried, Oid again)
+compare(const char *one, Oid again)
 {
-	char *one = written(tried);
 	char *other = written(again);
 
 	if (strcmp(skeleton(one), skeleton(other)) != 0)
@@ -132,21 +130,25 @@ paxos_rehearse_table(Oid tried, const char *definition)
 		return;
 	before = enter();
 	paxos_ddl_run_text(psprintf("CREATE SCHEMA %s", stage()));
-	compare(tried, paxos_ddl_create_in(stage(), definition));
+	compare(written(tried), paxos_ddl_create_in(stage(), definition));
 	paxos_give_back(before);
 }
 
+char *
+paxos_rehearse_expect(Oid table)
+{
+	return paxos_ddl_in_transaction ? NULL : written(table);
+}
+
 void
-paxos_rehearse_alter(const PaxosDdlOp *op, Oid table, Oid tried)
+paxos_rehearse_alter(const PaxosDdlOp *op, Oid table, const char *expected)
 {
 	PaxosPowers before;
-	Oid again;
 
 	if (paxos_ddl_in_transaction)
 		return;
 	before = enter();
-	again = paxos_ddl_make_copy(table, stage());
-	paxos_alter_run_on(op, again);
-	compare(tried, again);
+	paxos_alter_run_on(op, table);
+	compare(expected, table);
 	paxos_give_back(before);
 }

@@ -13,6 +13,9 @@
  * be carried out, or does not make of another copy what has been made of the one tried.
  */
 extern void paxos_rehearse_table(Oid tried, const char *definition);
-extern void paxos_rehearse_alter(const PaxosDdlOp *op, Oid table, Oid tried);
+
+/* ALTER TABLE: the first in the trial that has executed it as typed, the second in another, with the result. */
+extern char *paxos_rehearse_expect(Oid table);
+extern void paxos_rehearse_alter(const PaxosDdlOp *op, Oid table, const char *expected);
 
 #endif /* PAXOS_DDL_TRIAL_REHEARSE_H */

@@ -36,18 +36,3 @@ paxos_unused_name(void)
 
 	return name_from("nothing", &number);
 }
-
-char *
-paxos_copy_schema(Oid nsp)
-{
-	return psprintf("%s_%u", paxos_scratch_name("trial"), nsp);
-}
-
-Oid
-paxos_copied_schema(const char *copy_schema)
-{
-	char *prefix = psprintf("%s_", paxos_scratch_name("trial"));
-	size_t length = strlen(prefix);
-
-	return strncmp(copy_schema, prefix, length) == 0 ? atooid(copy_schema + length) : InvalidOid;
-}

@@ -1,14 +1,18 @@
 /*
  * scratch_storage.c
- *	  Cheap storage for the empty tables on which DDL is tried.
+ *	  A trial reads no rows, and its storage is cheap.
  *
- * A trial creates tables and indexes only to roll them back.  Creating their files, and syncing each index, takes
- * most of its time.  So these tables get no TOAST table, and their indexes are built as in indexes/build.c.
+ * DDL is tried on the tables themselves, but the access method hides their rows from it.  So nothing is scanned, rewritten
+ * or indexed twice, and the errors that rows cause come when the command is executed.
+ *
+ * What the trial creates is rolled back.  Creating the files, and syncing each index, would take most of its time.  So
+ * its tables get no TOAST table, and their indexes are built as in indexes/build.c.
  *
  * State: whether such a trial is running.  It ends with the memory of the trial's subtransaction.
  */
 #include "postgres.h"
 
+#include "utils/guc.h"
 #include "utils/memutils.h"
 
 #include "ddl/trial/scratch_storage.h"
@@ -39,6 +43,7 @@ static void
 end_trial(void *arg)
 {
 	active = paxos_without_toast = false;
+	paxos_hide_rows(false);
 	paxos_index_builds_end();
 }
 
@@ -53,6 +58,11 @@ paxos_scratch_storage_begin(const Node *stmt)
 	callback->func = end_trial;
 	MemoryContextRegisterResetCallback(CurTransactionContext, callback);
 	paxos_index_builds_begin();
+	paxos_hide_rows(true);
+
+	/* Parallel workers would see the rows. */
+	(void) set_config_option("max_parallel_maintenance_workers", "0", PGC_USERSET, PGC_S_SESSION,
+							 GUC_ACTION_SAVE, true, ERROR, false);
 	paxos_without_toast = !has_storage_parameters(stmt);
 	active = true;
 }

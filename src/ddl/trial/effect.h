@@ -1,0 +1,45 @@
+/*
+ * effect.h
+ *	  What a statement has created, altered and dropped (ddl/trial/effect.c).
+ */
+#ifndef PAXOS_DDL_TRIAL_EFFECT_H
+#define PAXOS_DDL_TRIAL_EFFECT_H
+
+#include "catalog/objectaddress.h"
+
+#include "base/hook_call.h"
+
+typedef struct PaxosDropped
+{
+	ObjectAddress object;
+	bool is_internal; /* PostgreSQL has dropped it for its own purposes, as to build it again */
+	Oid table;        /* of an index or constraint, which also has a name */
+	char *name;
+} PaxosDropped;
+
+/* The lists are in the order of events.  A default is created under the address of its column. */
+typedef struct PaxosEffect
+{
+	MemoryContext context;
+	List *created; /* of ObjectAddress *, including what CREATE OR REPLACE has replaced */
+	List *altered; /* of ObjectAddress * */
+	List *dropped; /* of PaxosDropped * */
+} PaxosEffect;
+
+/* In a trial: executes the statement.  The result is in the current memory context, and outlasts the trial. */
+extern PaxosEffect *paxos_effect_of(PaxosUtility *u);
+
+/* 'column' is 0 for the whole object. */
+extern bool paxos_effect_created(const PaxosEffect *effect, Oid class_id, Oid object_id,
+								 int column);
+
+/* The index or constraint of the table that had this name, or NULL. */
+extern const PaxosDropped *paxos_effect_dropped(const PaxosEffect *effect, Oid table,
+												const char *name);
+
+/* Has ALTER COLUMN ... TYPE built the index or constraint of this name again?  It does the same on every node. */
+extern bool paxos_effect_rebuilt(const PaxosEffect *effect, Oid table, const char *name);
+
+extern PaxosAccessHandler paxos_effect_access;
+
+#endif
