@@ -24,8 +24,9 @@ typedef struct SequenceName
 	char *name;
 } SequenceName;
 
-char *
-paxos_sequence_name_take(Constraint *identity, Oid nsp)
+/* Removes the option from a constraint.  Returns its name, or NULL. */
+static char *
+take_name(Constraint *identity, Oid nsp)
 {
 	const RangeVar *name = NULL;
 	ListCell *lc;
@@ -78,7 +79,7 @@ paxos_sequence_names_take(List *elements, Oid nsp, Oid table)
 		foreach (lc, column->constraints)
 		{
 			Constraint *c = lfirst_node(Constraint, lc);
-			char *name = c->contype == CONSTR_IDENTITY ? paxos_sequence_name_take(c, nsp) : NULL;
+			char *name = c->contype == CONSTR_IDENTITY ? take_name(c, nsp) : NULL;
 			SequenceName *wanted;
 
 			if (name == NULL)

@@ -7,10 +7,7 @@
 
 #include "nodes/parsenodes.h"
 
-/* Removes the option from a constraint.  Returns its name, which must be one in schema 'nsp', or NULL. */
-extern char *paxos_sequence_name_take(Constraint *identity, Oid nsp);
-
-/* The same for the new columns in a list of table elements or clauses of ALTER TABLE.  The result is for the next function. */
+/* Removes the option from the new columns in a list of table elements or clauses of ALTER TABLE.  The result is for the next function. */
 extern List *paxos_sequence_names_take(List *elements, Oid nsp, Oid table);
 
 /* The statements that give these names to the sequences, once the columns exist. */

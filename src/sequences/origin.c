@@ -12,24 +12,23 @@
  * refused.  The statement travels as one about the column, for each node has named its
  * sequence by itself; also where the column is serial, which PostgreSQL would refuse.
  *
+ * PostgreSQL checks the options in a trial on the sequence.  RENAME and COMMENT are in ddl/origin/rename.c.
+ *
  * No state.
  */
 #include "postgres.h"
 
+#include "nodes/makefuncs.h"
 #include "access/table.h"
 #include "catalog/dependency.h"
 #include "catalog/namespace.h"
-#include "catalog/partition.h"
 #include "catalog/pg_attrdef.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_inherits.h"
 #include "catalog/pg_sequence.h"
 #include "catalog/pg_type.h"
 #include "commands/defrem.h"
-#include "miscadmin.h"
 #include "parser/parse_type.h"
-#include "tcop/utility.h"
-#include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
@@ -60,23 +59,14 @@
 #include "sequences/owned_catalog.h"
 #include "tables/inheritance.h"
 #include "tables/table.h"
+#include "sequences/alter.h"
+#include "ddl/origin/transaction.h"
+#include "ddl/catalog/object_name.h"
 
 /* ------------------------------------------------------------------
  * Options
  * ------------------------------------------------------------------
  */
-
-static const char *
-option_text(const DefElem *e)
-{
-	if (strcmp(e->defname, "restart") == 0)
-		return "RESTART";
-	if (strcmp(e->defname, "start") == 0)
-		return "SET START";
-	if (strcmp(e->defname, "cache") == 0)
-		return "SET CACHE";
-	return NULL;
-}
 
 /*
  * Does the option say what is so already?  Tools compare the catalog with their model, and
@@ -108,198 +98,120 @@ is_so(const DefElem *e, const FormData_pg_sequence *s, bool ordered)
 List *
 paxos_sequence_others(Oid sequence, const List *options)
 {
-	HeapTuple tuple = SearchSysCache1(SEQRELID, ObjectIdGetDatum(sequence));
+	FormData_pg_sequence current = paxos_sequence_options(sequence);
 	bool ordered = paxos_is_ordered(sequence);
 	List *others = NIL;
 	ListCell *lc;
 
-	if (!HeapTupleIsValid(tuple))
-		elog(ERROR, "cache lookup failed for sequence %u", sequence);
 	foreach (lc, options)
 	{
-		if (!is_so(lfirst_node(DefElem, lc), (Form_pg_sequence) GETSTRUCT(tuple), ordered))
+		if (!is_so(lfirst_node(DefElem, lc), &current, ordered))
 			others = lappend(others, lfirst(lc));
 	}
-	ReleaseSysCache(tuple);
-	return others;
+
+	/* A new type would change the bounds that are not named. */
+	return ordered && paxos_option_of(others, "as") != NULL ? list_copy(options) : others;
 }
 
-/* The clause of ALTER TABLE that travels. */
-static char *
-deparse_change(Oid table, AttrNumber attnum, Oid sequence, const List *options)
-{
-	HeapTuple tuple = SearchSysCache1(SEQRELID, ObjectIdGetDatum(sequence));
-	const char *given[3] = {NULL};
-	StringInfoData out;
-	ListCell *lc;
-	int64 min;
-	int64 max;
-
-	if (!HeapTupleIsValid(tuple))
-		elog(ERROR, "cache lookup failed for sequence %u", sequence);
-	min = ((Form_pg_sequence) GETSTRUCT(tuple))->seqmin;
-	max = ((Form_pg_sequence) GETSTRUCT(tuple))->seqmax;
-	ReleaseSysCache(tuple);
-	initStringInfo(&out);
-	appendStringInfo(&out, "ALTER COLUMN %s", quote_identifier(get_attname(table, attnum, false)));
-	foreach (lc, options)
-	{
-		DefElem *e = lfirst_node(DefElem, lc);
-		const char *text = option_text(e);
-
-		if (text == NULL)
-			ereport(ERROR,
-					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					 errmsg("this change of a sequence is not supported on consensus table "
-							"\"%s\"",
-							get_rel_name(table)),
-					 errdetail("Each node's sequence counts in steps of %d, so that no two nodes "
-							   "draw the same value; RESTART, START and CACHE can be changed.",
-							   PAXOS_SEQUENCE_STEP)));
-		for (int i = 0; i < lengthof(given); i++)
-		{
-			if (given[i] != NULL && strcmp(given[i], text) == 0)
-				ereport(ERROR, (errcode(ERRCODE_SYNTAX_ERROR),
-								errmsg("conflicting or redundant options")));
-			if (given[i] == NULL)
-			{
-				given[i] = text;
-				break;
-			}
-		}
-		appendStringInfo(&out, " %s", text);
-		if (e->arg != NULL)
-		{
-			int64 value = defGetInt64(e);
-
-			/* as PostgreSQL says; and every node must have a value left */
-			if (strcmp(e->defname, "cache") != 0 &&
-				(value < min || !paxos_sequence_leaves_room(value, max)))
-				ereport(ERROR,
-						(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-						 errmsg("%s value (" INT64_FORMAT ") is not between MINVALUE (" INT64_FORMAT
-								") and MAXVALUE (" INT64_FORMAT ") less %d",
-								strcmp(e->defname, "start") == 0 ? "START" : "RESTART", value, min,
-								max, PAXOS_SEQUENCE_STEP)));
-			if (strcmp(e->defname, "cache") == 0 && value <= 0)
-				ereport(ERROR,
-						(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-						 errmsg("CACHE (" INT64_FORMAT ") must be greater than zero", value)));
-			appendStringInfo(&out, "%s " INT64_FORMAT,
-							 strcmp(e->defname, "cache") == 0 ? "" : " WITH", value);
-		}
-	}
-	return out.data;
-}
-
-static bool
-column_is_identity(Oid table, AttrNumber attnum)
-{
-	HeapTuple tuple = SearchSysCache2(ATTNUM, ObjectIdGetDatum(table), Int16GetDatum(attnum));
-	bool result;
-
-	if (!HeapTupleIsValid(tuple))
-		return false;
-	result = ((Form_pg_attribute) GETSTRUCT(tuple))->attidentity != '\0';
-	ReleaseSysCache(tuple);
-	return result;
-}
-
-static Oid
-sequence_type(const DefElem *as)
-{
-	Oid type = typenameTypeId(NULL, defGetTypeName((DefElem *) as));
-
-	if (type != INT2OID && type != INT4OID && type != INT8OID)
-		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-						errmsg("sequence type must be smallint, integer, or bigint")));
-	return type;
-}
-
-/*
- * AS: what follows when a column has got another type.  ALTER TABLE has no word for it, so it
- * travels as ALTER SEQUENCE schema.table.column.
- */
-static bool
-alter_type(PaxosAlter *s, AttrNumber attnum, Oid sequence, const DefElem *as, CommandTag tag)
-{
-	Oid type = sequence_type(as);
-	HeapTuple tuple = SearchSysCache1(SEQRELID, ObjectIdGetDatum(sequence));
-	int64 max;
-
-	if (!HeapTupleIsValid(tuple))
-		elog(ERROR, "cache lookup failed for sequence %u", sequence);
-	max = ((Form_pg_sequence) GETSTRUCT(tuple))->seqmax;
-	ReleaseSysCache(tuple);
-	if (max > paxos_sequence_last_of_type(type))
-		paxos_refuse(s->table, "a smaller type of a sequence", NULL);
-	appendStringInfo(&s->sql, "ALTER SEQUENCE %s.%s AS %s", paxos_alter_qualified(s),
-					 quote_identifier(get_attname(s->table, attnum, false)), format_type_be(type));
-	return paxos_alter_send(s, tag);
-}
-
-/* One option as ALTER SEQUENCE takes it.  Its value is checked at the slot. */
+/* One option as ALTER SEQUENCE takes it. */
 static char *
 deparse_option(const PaxosAlter *s, DefElem *e)
 {
-	static const char *const numeric[] = {"increment", "minvalue", "maxvalue",
-										  "start",     "restart",  "cache"};
-
 	if (strcmp(e->defname, "cycle") == 0)
 		return boolVal(e->arg) ? "CYCLE" : "NO CYCLE";
 	if (strcmp(e->defname, "as") == 0)
-		return psprintf("AS %s", format_type_be(sequence_type(e)));
-	for (int i = 0; i < lengthof(numeric); i++)
-	{
-		if (strcmp(e->defname, numeric[i]) != 0)
-			continue;
-		if (e->arg != NULL)
-			return psprintf("%s " INT64_FORMAT, e->defname, defGetInt64(e));
+		return psprintf("AS %s", format_type_be(typenameTypeId(NULL, defGetTypeName(e))));
+	if (e->arg == NULL)
 		return strcmp(e->defname, "restart") == 0 ? "RESTART" : psprintf("NO %s", e->defname);
-	}
-	paxos_refuse(s->table, "this change of a sequence", NULL);
+	if (!IsA(e->arg, Integer) && !IsA(e->arg, Float))
+		paxos_refuse(s->table, "this change of a sequence", NULL);
+	return psprintf("%s " INT64_FORMAT, e->defname, defGetInt64(e));
 }
 
-/* An ordered sequence has the same options on all nodes, and can have any. */
-static bool
-alter_ordered(PaxosAlter *s, AttrNumber attnum, const List *options, CommandTag tag)
+/* What PostgreSQL would accept, but an interleaved sequence cannot have. */
+static void
+check_interleaved(const PaxosAlter *s, Oid sequence, DefElem *e, bool alone)
 {
-	List *seen = NIL;
-	ListCell *lc;
+	FormData_pg_sequence current = paxos_sequence_options(sequence);
 
-	appendStringInfo(&s->sql, "ALTER SEQUENCE %s.%s", paxos_alter_qualified(s),
-					 quote_identifier(get_attname(s->table, attnum, false)));
-	foreach (lc, options)
+	if (strcmp(e->defname, "as") == 0 && alone)
 	{
-		DefElem *e = lfirst_node(DefElem, lc);
-
-		if (list_member(seen, makeString(e->defname)))
-			ereport(ERROR,
-					(errcode(ERRCODE_SYNTAX_ERROR), errmsg("conflicting or redundant options")));
-		seen = lappend(seen, makeString(e->defname));
-		appendStringInfo(&s->sql, " %s", deparse_option(s, e));
+		if (current.seqmax > paxos_sequence_last_of_type(typenameTypeId(NULL, defGetTypeName(e))))
+			paxos_refuse(s->table, "a smaller type of a sequence", NULL);
 	}
-	return paxos_alter_send(s, tag);
+	else if (strcmp(e->defname, "start") == 0 || strcmp(e->defname, "restart") == 0)
+	{
+		/* Every node must have a value left. */
+		if (e->arg != NULL && !paxos_sequence_leaves_room(defGetInt64(e), current.seqmax))
+			ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+							errmsg("%s value (" INT64_FORMAT ") cannot be greater than MAXVALUE (" INT64_FORMAT ") less %d",
+								   strcmp(e->defname, "start") == 0 ? "START" : "RESTART",
+								   defGetInt64(e), current.seqmax, PAXOS_SEQUENCE_STEP)));
+	}
+	else if (strcmp(e->defname, "cache") != 0)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("this change of a sequence is not supported on consensus table \"%s\"", s->name),
+				 errdetail("Each node's sequence counts in steps of %d, so that no two nodes "
+						   "draw the same value; RESTART, START and CACHE can be changed.",
+						   PAXOS_SEQUENCE_STEP)));
 }
 
-/* ALTER SEQUENCE of a column's sequence, and what ALTER TABLE says of it. */
+typedef struct Change
+{
+	Oid sequence;
+	List *options;
+} Change;
+
+static void
+try_change(PaxosAlter *s, PaxosUtility *u, void *arg)
+{
+	const Change *change = arg;
+
+	paxos_sequence_alter(change->sequence, change->options);
+	if (!paxos_ddl_in_transaction)
+		paxos_sequence_unlock(&(ObjectAddress){RelationRelationId, change->sequence, 0});
+}
+
+/*
+ * ALTER SEQUENCE of a column's sequence, and what ALTER TABLE says of it.  The command is ALTER SEQUENCE schema.table.column,
+ * or ALTER TABLE if each node has to round its values.
+ */
 static bool
 alter_sequence(PaxosAlter *s, AttrNumber attnum, Oid sequence, const List *options, CommandTag tag)
 {
+	Change change = {sequence};
+	bool ordered = paxos_is_ordered(sequence);
+	bool restarts = false;
+	bool rounded;
+	ListCell *lc;
+
 	paxos_ddl_check_owner(s->table);
-	options = paxos_sequence_others(sequence, options);
-	if (options == NIL)
+	change.options = paxos_sequence_others(sequence, options);
+	if (change.options == NIL)
 		return paxos_alter_nothing(s, tag);
 	if (paxos_is_former_serial(sequence))
 		paxos_refuse(s->table, "altering a second sequence of an identity column",
 					 "Drop it instead.");
-	if (paxos_is_ordered(sequence))
-		return alter_ordered(s, attnum, options, tag);
-	if (list_length(options) == 1 && strcmp(linitial_node(DefElem, options)->defname, "as") == 0)
-		return alter_type(s, attnum, sequence, linitial(options), tag);
-	appendStringInfo(&s->sql, "ALTER TABLE %s %s", paxos_alter_qualified(s),
-					 deparse_change(s->table, attnum, sequence, options));
-	return paxos_alter_send(s, tag);
+	rounded = !ordered && paxos_option_of(change.options, "as") == NULL;
+	appendStringInfo(&s->sql, rounded ? "ALTER TABLE %s ALTER COLUMN %s" : "ALTER SEQUENCE %s.%s",
+					 paxos_alter_qualified(s), quote_identifier(get_attname(s->table, attnum, false)));
+	foreach (lc, change.options)
+	{
+		DefElem *e = lfirst_node(DefElem, lc);
+		bool is_restart = strcmp(e->defname, "restart") == 0;
+
+		if (!ordered)
+			check_interleaved(s, sequence, e, list_length(change.options) == 1);
+		appendStringInfo(&s->sql, " %s%s", rounded && !is_restart ? "SET " : "", deparse_option(s, e));
+		restarts |= is_restart;
+	}
+
+	/* The position in this node's relation is not that of the cluster, so PostgreSQL must not compare it with new bounds. */
+	if (!restarts)
+		change.options = lappend(change.options, makeDefElem("restart", NULL, -1));
+	return paxos_alter_try(s, AccessExclusiveLock, false, try_change, &change) &&
+		   paxos_alter_send(s, tag);
 }
 
 static bool
@@ -323,14 +235,11 @@ paxos_sequence_alter_identity(PaxosAlter *s, const AlterTableCmd *cmd)
 	AttrNumber attnum = get_attnum(s->table, cmd->name);
 	Oid sequence = paxos_ddl_sequence_of(s->table, attnum);
 
-	if (attnum == InvalidAttrNumber)
-		ereport(ERROR,
-				(errcode(ERRCODE_UNDEFINED_COLUMN),
-				 errmsg("column \"%s\" of relation \"%s\" does not exist", cmd->name, s->name)));
-	if (!OidIsValid(sequence) || !column_is_identity(s->table, attnum))
-		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("column \"%s\" of relation \"%s\" is not an identity column",
-							   cmd->name, s->name)));
+	if (!paxos_is_identity_sequence(sequence))
+	{
+		paxos_utility_try(s->u); /* says what is wrong */
+		paxos_object_is_gone();
+	}
 	return alter_sequence(s, attnum, sequence, castNode(List, cmd->def), CMDTAG_ALTER_TABLE);
 }
 
@@ -365,14 +274,12 @@ column_named(Oid table, const char *column)
 {
 	HeapTuple tuple = SearchSysCacheCopyAttName(table, column);
 
-	if (!HeapTupleIsValid(tuple) || ((Form_pg_attribute) GETSTRUCT(tuple))->attnum <= 0)
-		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_COLUMN),
-						errmsg("column \"%s\" of relation \"%s\" does not exist", column,
-							   get_rel_name(table))));
+	if (!HeapTupleIsValid(tuple))
+		paxos_object_is_gone();
 	return (Form_pg_attribute) GETSTRUCT(tuple);
 }
 
-/* These statements have no trial.  A column that is not like "serial" has its default set late in a snapshot. */
+/* A column that is not like "serial" has its default set late in a snapshot. */
 static bool
 may_draw(Oid table, const FormData_pg_attribute *att)
 {
@@ -405,32 +312,15 @@ default_comes_later(const PaxosAlter *s, const FormData_pg_attribute *att)
 static void
 check_may_own(const PaxosAlter *s, Oid sequence, const char *column)
 {
-	HeapTuple tuple = SearchSysCache1(RELOID, ObjectIdGetDatum(sequence));
 	Form_pg_attribute att = column_named(s->table, column);
 	FormData_pg_attribute as_needed = *att;
-	Oid own_default = default_drawing_from(s->table, att->attnum, sequence);
-	Form_pg_class c;
-
-	if (!HeapTupleIsValid(tuple))
-		elog(ERROR, "cache lookup failed for relation %u", sequence);
-	c = (Form_pg_class) GETSTRUCT(tuple);
-	if (c->relkind != RELKIND_SEQUENCE)
-		ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
-						errmsg("\"%s\" is not a sequence", NameStr(c->relname))));
-	if (!PaxosOwnsRelation(sequence, GetUserId()))
-		aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_SEQUENCE, NameStr(c->relname));
-	if (c->relowner != s->owner)
-		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("sequence must have same owner as table it is linked to")));
-	if (c->relnamespace != s->nsp)
-		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("sequence must be in same schema as table it is linked to")));
+	Oid own_default = att->atthasdef ? default_drawing_from(s->table, att->attnum, sequence) : InvalidOid;
+	
 	if (!paxos_ddl_may_take_sequence(sequence, s->owner, own_default))
 		paxos_refuse(
 			s->table, "owning such a sequence",
 			"It must be logged, owned and used by nothing else, and have no INCREMENT, CYCLE or "
 			"small MAXVALUE.");
-	ReleaseSysCache(tuple);
 	paxos_require_convertible(sequence, ERRCODE_FEATURE_NOT_SUPPORTED);
 
 	/* A dump has no default for a column that has lost NOT NULL. */
@@ -498,6 +388,16 @@ make_serial(PaxosAlter *s, const char *column, Oid sequence, bool recurse, Comma
 	return paxos_alter_send(s, tag);
 }
 
+static void
+try_owned_by(PaxosAlter *s, PaxosUtility *u, void *arg)
+{
+	AlterSeqStmt *stmt = castNode(AlterSeqStmt, u->pstmt->utilityStmt);
+
+	s->effect = paxos_effect_of(u);
+	if (!owned_by_column(*(Oid *) arg, s->table, strVal(llast(paxos_owned_by(stmt->options)))))
+		paxos_object_is_gone();
+}
+
 static bool
 own_sequence(PaxosUtility *u, AlterSeqStmt *stmt, Oid table, Oid sequence, const char *column)
 {
@@ -508,6 +408,8 @@ own_sequence(PaxosUtility *u, AlterSeqStmt *stmt, Oid table, Oid sequence, const
 	paxos_ddl_check_owner(table);
 	if (list_length(stmt->options) != 1)
 		paxos_refuse(table, "OWNED BY together with other options", "Use a separate statement.");
+	if (!paxos_alter_try(&s, AccessExclusiveLock, false, try_owned_by, &sequence))
+		return false;
 	check_may_own(&s, sequence, column);
 
 	/* The partitions get the default, too.  A command that listed them could have no statement about the sequence. */
@@ -672,73 +574,5 @@ paxos_sequence_drop_statement(PaxosUtility *u)
 
 	if (castNode(DropStmt, u->pstmt->utilityStmt)->removeType == OBJECT_SEQUENCE)
 		paxos_ddl_until_done(u, attempt_drop, &ours);
-	return ours;
-}
-
-/* ------------------------------------------------------------------
- * RENAME
- * ------------------------------------------------------------------
- */
-
-bool
-paxos_sequence_rename(PaxosUtility *u, const RenameStmt *stmt, Oid table, Oid sequence)
-{
-	PaxosAlter s;
-	char *column;
-
-	if (!paxos_alter_begin(&s, u, table, sequence, "RENAME on a consensus table"))
-		return false;
-	if (!PaxosOwnsRelation(sequence, GetUserId()))
-		aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_SEQUENCE, get_rel_name(sequence));
-	if (PaxosSchemaAclCheck(s.nsp, GetUserId(), ACL_CREATE) != ACLCHECK_OK)
-		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_SCHEMA, s.schema);
-	if (OidIsValid(get_relname_relid(stmt->newname, s.nsp)))
-		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_TABLE),
-						errmsg("relation \"%s\" already exists", stmt->newname)));
-	/* The command names the column, which stands for its identity if it has both. */
-	column = paxos_ddl_column_of_sequence(sequence);
-	if (paxos_is_former_serial(sequence))
-		paxos_refuse(table, "renaming a second sequence of an identity column", "Drop it instead.");
-	paxos_alter_ask_members(&s, s.nsp, list_make1(stmt->newname));
-	s.op.names_in = s.nsp;
-	appendStringInfo(&s.sql, "ALTER SEQUENCE %s RENAME TO %s", quote_identifier(column),
-					 quote_identifier(stmt->newname));
-	return paxos_alter_send(&s, CreateCommandTag((Node *) stmt));
-}
-
-/* ------------------------------------------------------------------
- * COMMENT ON SEQUENCE
- * ------------------------------------------------------------------
- */
-
-static bool
-attempt_comment(PaxosUtility *u, void *arg)
-{
-	CommentStmt *stmt = castNode(CommentStmt, u->pstmt->utilityStmt);
-	Oid sequence =
-		RangeVarGetRelid(makeRangeVarFromNameList(castNode(List, stmt->object)), NoLock, true);
-	Oid table = get_rel_relkind(sequence) == RELKIND_SEQUENCE ? paxos_consensus_owner(sequence)
-															  : InvalidOid;
-	bool *ours = arg;
-	PaxosAlter s;
-
-	*ours = OidIsValid(table);
-	if (!*ours)
-		return true;
-	if (!paxos_alter_begin(&s, u, table, sequence, "COMMENT on a consensus table"))
-		return false;
-	paxos_ddl_check_owner(sequence);
-	paxos_utility_try(u);
-	s.op.kind = PAXOS_DDL_NOTE;
-	appendStringInfoString(&s.sql, paxos_deparse_sequence_comment(sequence, stmt->comment));
-	return paxos_alter_send(&s, CMDTAG_COMMENT);
-}
-
-bool
-paxos_sequence_comment_statement(PaxosUtility *u)
-{
-	bool ours = false;
-
-	paxos_ddl_until_done(u, attempt_comment, &ours);
 	return ours;
 }

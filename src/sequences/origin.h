@@ -22,9 +22,6 @@ extern bool paxos_sequence_statement(PaxosUtility *u);
 /* DROP SEQUENCE of a serial column's sequence.  False: the statement drops something else. */
 extern bool paxos_sequence_drop_statement(PaxosUtility *u);
 
-/* The same for COMMENT ON SEQUENCE. */
-extern bool paxos_sequence_comment_statement(PaxosUtility *u);
-
 /* ALTER COLUMN ... SET of an identity's options.  False, as paxos_alter_send(). */
 extern bool paxos_sequence_alter_identity(PaxosAlter *s, const AlterTableCmd *cmd);
 
@@ -38,8 +35,5 @@ extern bool paxos_sequence_set_default(PaxosAlter *s, const char *column, Oid se
 
 /* Those of the options that differ from what the sequence has. */
 extern List *paxos_sequence_others(Oid sequence, const List *options); /* not so already */
-
-/* In an attempt: ALTER SEQUENCE or ALTER TABLE ... RENAME TO of a column's sequence. */
-extern bool paxos_sequence_rename(PaxosUtility *u, const RenameStmt *stmt, Oid table, Oid sequence);
 
 #endif /* PAXOS_SEQUENCES_ORIGIN_H */

@@ -510,10 +510,12 @@ relation_named(RangeVar *rv)
 }
 
 static bool
-renames_relation(const Node *parse)
+is_name_or_comment_of_sequence(const Node *parse)
 {
 	const RenameStmt *stmt = (const RenameStmt *) parse;
 
+	if (IsA(parse, CommentStmt))
+		return ((const CommentStmt *) parse)->objtype == OBJECT_SEQUENCE;
 	return IsA(parse, RenameStmt) &&
 		   (stmt->renameType == OBJECT_SEQUENCE || stmt->renameType == OBJECT_TABLE);
 }
@@ -606,11 +608,6 @@ alter(PaxosUtility *u, void *arg)
 		paxos_utility_try(u); /* says what is wrong */
 		return false;
 	}
-	if (OidIsValid(table) && get_rel_relkind(relid) == RELKIND_SEQUENCE && renames_relation(parse))
-	{
-		*ours = true;
-		return paxos_sequence_rename(u, (RenameStmt *) parse, table, relid);
-	}
 	if (OidIsValid(table) && relid != table && changes_nothing(parse, relid))
 	{
 		*ours = true;
@@ -623,7 +620,7 @@ alter(PaxosUtility *u, void *arg)
 		*ours = false;
 		return paxos_partition_make_local(u, table);
 	}
-	*ours = OidIsValid(table) && get_rel_relkind(relid) != RELKIND_SEQUENCE;
+	*ours = OidIsValid(table) && (get_rel_relkind(relid) != RELKIND_SEQUENCE || is_name_or_comment_of_sequence(parse));
 	if (!*ours)
 		return true;
 	if (IsA(parse, AlterTableStmt))
@@ -645,8 +642,6 @@ paxos_alter_statement(PaxosUtility *u)
 	Node *parse = u->pstmt->utilityStmt;
 	bool ours = false;
 
-	if (IsA(parse, CommentStmt) && ((CommentStmt *) parse)->objtype == OBJECT_SEQUENCE)
-		return paxos_sequence_comment_statement(u);
 	switch (nodeTag(parse))
 	{
 		case T_GrantStmt:

@@ -69,7 +69,6 @@
 #include "ddl/trial/subject.h"
 #include "extensions/catalog.h"
 #include "indexes/partitioned.h"
-#include "sequences/identity_name.h"
 #include "tables/constraint.h"
 #include "tables/normalize.h"
 #include "tables/origin_only.h"

@@ -271,9 +271,7 @@ check_grant(const Running *statement)
 static void
 check_commented_relation(CommentStmt *stmt)
 {
-	bool is_sequence = stmt->objtype == OBJECT_SEQUENCE;
-	RangeVar *name = is_sequence ? makeRangeVarFromNameList(castNode(List, stmt->object))
-								 : paxos_rename_commented(stmt);
+	RangeVar *name = paxos_rename_commented(stmt);
 	ObjectAddress relation = {RelationRelationId, InvalidOid, 0};
 	PaxosPlace place;
 	int64 id;

@@ -1,6 +1,6 @@
 /*
  * rename.c
- *	  RENAME of consensus tables, their indexes and parts, SET SCHEMA and COMMENT, where they
+ *	  RENAME of consensus tables, their indexes, sequences and parts, SET SCHEMA and COMMENT, where they
  *	  are issued.
  *
  * None of these changes what rows are.  PostgreSQL checks the statement in a trial, and it is sent with qualified names.  Names must be free on all
@@ -96,8 +96,16 @@ paxos_rename_part(PaxosUtility *u, RenameStmt *stmt, Oid table, Oid relid)
 	if (!paxos_alter_try(&s, index ? ShareUpdateExclusiveLock : AccessExclusiveLock, below,
 						 try_rename, &below))
 		return false;
-	switch (stmt->renameType)
+	switch (get_rel_relkind(relid) == RELKIND_SEQUENCE ? OBJECT_SEQUENCE : stmt->renameType)
 	{
+		case OBJECT_SEQUENCE:
+			/* The command names the column, which stands for its identity if it has both. */
+			if (paxos_is_former_serial(relid))
+				paxos_refuse(table, "renaming a second sequence of an identity column", "Drop it instead.");
+			s.names = list_make1(stmt->newname);
+			s.op.names_in = s.nsp;
+			appendStringInfo(&s.sql, "ALTER SEQUENCE %s RENAME TO %s", paxos_ddl_sequence_name(relid), to);
+			break;
 		case OBJECT_COLUMN:
 			appendStringInfo(&s.sql, "ALTER TABLE %s RENAME COLUMN %s TO %s",
 							 paxos_alter_qualified(&s), from, to);
@@ -169,6 +177,7 @@ paxos_rename_commented(CommentStmt *stmt)
 		case OBJECT_TABLE:
 		case OBJECT_MATVIEW:
 		case OBJECT_INDEX:
+		case OBJECT_SEQUENCE:
 			return makeRangeVarFromNameList(castNode(List, stmt->object));
 		case OBJECT_COLUMN:
 		case OBJECT_TABCONSTRAINT:
@@ -205,6 +214,9 @@ paxos_rename_comment(PaxosUtility *u, CommentStmt *stmt, Oid table, Oid relid)
 	appendStringInfoString(&s.sql, "COMMENT ON ");
 	switch (stmt->objtype)
 	{
+		case OBJECT_SEQUENCE:
+			appendStringInfo(&s.sql, "SEQUENCE %s", paxos_ddl_sequence_name(relid));
+			break;
 		case OBJECT_COLUMN:
 			if (get_attnum(table, part) == InvalidAttrNumber)
 				ereport(ERROR,
