@@ -1,6 +1,6 @@
 /*
  * grant.c
- *	  GRANT and REVOKE on consensus tables and their sequences, where they are issued; and
+ *	  GRANT and REVOKE on consensus tables, their sequences and replicated objects, where they are issued; and
  *	  the statements that would take or give such privileges on this node only, refused.
  *
  * A statement is tried as it stands, and what it did taken back: PostgreSQL says what is
@@ -13,17 +13,16 @@
  * Like every statement about a table it carries the number of the last change of the
  * table's definition; if somebody was quicker, all is looked at anew.
  *
- * Not here: GRANT on schemas, types and functions of all nodes (ddl/origin/object.c uses
- * what writes a statement down); policies (ddl/origin/policy.c); ON ALL TABLES (ddl/origin/object_split.c).
+ * Not here: policies (ddl/origin/policy.c); ON ALL TABLES (ddl/origin/object_split.c).
  *
  * No state.
  */
 #include "postgres.h"
 
+#include "tcop/utility.h"
 #include "access/genam.h"
 #include "access/relation.h"
 #include "access/table.h"
-#include "catalog/dependency.h"
 #include "catalog/namespace.h"
 #include "catalog/objectaddress.h"
 #include "catalog/pg_authid.h"
@@ -31,7 +30,6 @@
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_policy.h"
 #include "catalog/pg_shdepend.h"
-#include "commands/sequence.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
@@ -52,16 +50,18 @@
 #include "ddl/trial/trial.h"
 #include "indexes/library.h"
 #include "privileges/grant.h"
-#include "privileges/grant_option.h"
 #include "privileges/grantor.h"
 #include "privileges/owner_privileges.h"
 #include "table_locks/table_lock.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
 #include "writeset/referred.h"
+#include "ddl/origin/object.h"
+#include "ddl/catalog/object_name.h"
+#include "ddl/deparse/object.h"
 
-void
-paxos_deparse_privileges(StringInfo out, const GrantStmt *stmt)
+static void
+deparse_privileges(StringInfo out, const GrantStmt *stmt)
 {
 	ListCell *lc;
 
@@ -85,8 +85,8 @@ paxos_deparse_privileges(StringInfo out, const GrantStmt *stmt)
 	}
 }
 
-void
-paxos_deparse_grantees(StringInfo out, const GrantStmt *stmt, List **roles)
+static void
+deparse_grantees(StringInfo out, const GrantStmt *stmt, List **roles)
 {
 	ListCell *lc;
 
@@ -140,22 +140,6 @@ try_grant(PaxosUtility *u, bool repeatable)
 	return done;
 }
 
-/*
- * What it does and says is found out here, and taken back.  This is also the privilege check, so it comes
- * before any lock, and other DDL can update the catalog row meanwhile.
- */
-void
-paxos_ddl_try_grant(PaxosUtility *u)
-{
-	bool repeatable = paxos_locks_tables_everywhere();
-
-	while (!try_grant(u, repeatable))
-	{
-		CHECK_FOR_INTERRUPTS();
-		AcceptInvalidationMessages();
-	}
-}
-
 /* GRANT ... ON TABLE ignores the privileges that a sequence lacks, but ON SEQUENCE rejects them.  NULL if none is left. */
 static const GrantStmt *
 as_sent_for(const GrantStmt *stmt, Oid relid)
@@ -184,92 +168,149 @@ as_sent_for(const GrantStmt *stmt, Oid relid)
 	return copy->privileges != NIL ? copy : NULL;
 }
 
-/* All its objects are, or belong to, consensus tables. */
-static bool
-grant(PaxosUtility *u, GrantStmt *stmt, List *relids)
+typedef struct Command
 {
-	int n;
-	PaxosDdlOp op = {0};
+	const GrantStmt *stmt;
+	px_slot defined;
+	PaxosDdlOp op;
 	StringInfoData sql;
-	List *roles = NIL;
-	ListCell *lc;
-	Oid grantor = InvalidOid;
-	px_slot defined = paxos_define_last_visible();
-	bool on_members = false;
+	List *roles;
+	Oid grantor;
+	bool on_members;
+} Command;
 
-	paxos_ddl_begin_statement(u, stmt->is_grant ? "GRANT on a consensus table"
-												: "REVOKE on a consensus table");
-	paxos_ddl_try_grant(u);
-	relids = paxos_grantable_relations(relids);
-	foreach (lc, relids)
+/*
+ * The trial is also the privilege check, so it comes before any lock, and other DDL can update the catalog row meanwhile.
+ *
+ * PostgreSQL lets a role with any privilege on an object issue these statements, and merely warns if it has no grant
+ * option.  The callers leave such an object out of the command.  Otherwise that role could lock it on all nodes, or mark
+ * it as changed, and so block other roles' DDL or make it fail.
+ */
+static void
+begin_command(Command *c, PaxosUtility *u, PaxosDdlKind kind, const char *what)
+{
+	*c = (Command){
+		castNode(GrantStmt, u->pstmt->utilityStmt), paxos_define_last_visible(), {.kind = kind}};
+	initStringInfo(&c->sql);
+	paxos_ddl_begin_statement(u, what);
+	while (!try_grant(u, paxos_locks_tables_everywhere()))
 	{
-		if (as_sent_for(stmt, lfirst_oid(lc)) == NULL)
-			relids = foreach_delete_current (relids, lc);
+		CHECK_FOR_INTERRUPTS();
+		AcceptInvalidationMessages();
 	}
-	if (relids == NIL)
-		return true;
-	n = list_length(relids);
-	initStringInfo(&sql);
-	op.kind = PAXOS_DDL_NOTE;
-	op.flags = PAXOS_DDL_AS_OWNER;
-	op.n_tables = n;
-	op.table_ids = palloc_array(int64, n);
-	op.altered = palloc_array(int64, n);
+}
+
+static void
+append_statement(Command *c, const ObjectAddress *object, const GrantStmt *sent, const char *kind,
+				 const char *name)
+{
+	Oid role = paxos_grantor(c->stmt, object);
+
+	c->on_members |= paxos_grant_depends_on_members(c->stmt, object, role);
+	paxos_grantor_check_same(c->grantor, role);
+	if (!OidIsValid(c->grantor))
+		c->op.owner = GetUserNameFromId(role, false);
+	c->grantor = role;
+	appendStringInfoString(&c->sql, c->sql.len > 0 ? "; " : "");
+	deparse_privileges(&c->sql, sent);
+	appendStringInfo(&c->sql, " ON %s %s", kind, name);
+	deparse_grantees(&c->sql, sent, &c->roles);
+	c->op.sql = c->sql.data;
+}
+
+static bool
+end_command(const Command *c, bool done)
+{
+	if (done && c->on_members && paxos_ddl_in_transaction)
+		paxos_define_depends_on_all(c->defined);
+	return done;
+}
+
+bool
+paxos_grant_on_objects(PaxosUtility *u, List *objects)
+{
+	Command c;
+	ListCell *lc;
+	ListCell *ls;
+
+	begin_command(&c, u, PAXOS_DDL_NOTE_OBJECT,
+				  psprintf("replicated %s", CreateCommandName(u->pstmt->utilityStmt)));
+	foreach (lc, objects)
+	{
+		const ObjectAddress *object = lfirst(lc);
+		int64 id = paxos_object_id(object->classId, object->objectId);
+
+		if (!paxos_has_grant_option(object))
+			continue;
+		if (id == 0)
+			return false;
+		if (c.op.schema == NULL)
+			c.op.schema = paxos_object_name(object);
+		paxos_object_need(&c.op, id);
+		append_statement(&c, object, c.stmt, paxos_object_kind_in_grant(object),
+						 paxos_object_name(object));
+		foreach (ls, paxos_schemas_in_name(object))
+			(void) paxos_ddl_role_may(&c.op, lfirst_oid(ls), ACL_USAGE);
+	}
+	return c.op.sql == NULL || end_command(&c, paxos_object_send(u, &c.op));
+}
+
+/* All these relations are, or belong to, consensus tables. */
+static bool
+grant_on_tables(PaxosUtility *u, List *relids)
+{
+	Command c;
+	ListCell *lc;
+
+	begin_command(&c, u, PAXOS_DDL_NOTE,
+				  psprintf("%s on a consensus table", CreateCommandName(u->pstmt->utilityStmt)));
+	c.op.flags = PAXOS_DDL_AS_OWNER;
+	c.op.table_ids = palloc_array(int64, list_length(relids));
+	c.op.altered = palloc_array(int64, list_length(relids));
 	foreach (lc, relids)
 	{
-		Oid relid = lfirst_oid(lc);
-		ObjectAddress object = {RelationRelationId, relid, 0};
-		Oid table = paxos_consensus_owner(relid);
-		Relation rel = OidIsValid(table) ? try_relation_open(table, AccessShareLock) : NULL;
-		bool sequence;
-		Oid role;
-		char *schema;
+		ObjectAddress object = {RelationRelationId, lfirst_oid(lc), 0};
+		const GrantStmt *sent =
+			paxos_has_grant_option(&object) ? as_sent_for(c.stmt, object.objectId) : NULL;
+		Oid table = paxos_consensus_owner(object.objectId);
+		Relation rel;
+		Oid nsp;
+
+		if (sent == NULL)
+			continue;
+		rel = OidIsValid(table) ? try_relation_open(table, AccessShareLock) : NULL;
+		if (rel == NULL)
+			return false;
 
 		/* While the lock was waited for, a column may have gone with its sequence: what the
 		 * statement says of that must not be said of the table. */
-		if (rel != NULL && paxos_consensus_owner(relid) != table)
+		if (paxos_consensus_owner(object.objectId) != table)
 		{
 			relation_close(rel, AccessShareLock);
-			rel = NULL;
-		}
-		if (rel == NULL)
 			return false;
-		sequence = get_rel_relkind(relid) == RELKIND_SEQUENCE;
-		schema = paxos_schema_name(RelationGetNamespace(rel));
-
-		role = paxos_grantor(stmt, &object);
-		on_members |= paxos_grant_depends_on_members(stmt, &object, role);
-		paxos_grantor_check_same(grantor, role);
-		if (!OidIsValid(grantor))
-			op.owner = GetUserNameFromId(role, false);
-		grantor = role;
-		paxos_ddl_require_usage(&op, RelationGetNamespace(rel));
-		if (paxos_object_id(NamespaceRelationId, RelationGetNamespace(rel)) != 0)
-			paxos_object_need(&op, paxos_object_id(NamespaceRelationId, RelationGetNamespace(rel)));
-		op.table_ids[foreach_current_index(lc)] = paxos_known_table_id(table);
-		op.altered[foreach_current_index(lc)] =
-			paxos_table_altered(op.table_ids[foreach_current_index(lc)]);
-		if (op.schema == NULL)
-			op.schema = schema;
-		appendStringInfoString(&sql, sql.len > 0 ? "; " : "");
-		paxos_deparse_privileges(&sql, as_sent_for(stmt, relid));
-		if (sequence)
-			appendStringInfo(&sql, " ON SEQUENCE %s", paxos_ddl_sequence_name(relid));
+		}
+		nsp = RelationGetNamespace(rel);
+		if (get_rel_relkind(object.objectId) == RELKIND_SEQUENCE)
+			append_statement(&c, &object, sent, "SEQUENCE",
+							 paxos_ddl_sequence_name(object.objectId));
 		else
-			appendStringInfo(&sql, " ON TABLE %s",
-							 quote_qualified_identifier(schema, RelationGetRelationName(rel)));
-		paxos_deparse_grantees(&sql, stmt, &roles);
+			append_statement(&c, &object, sent, "TABLE", paxos_qualified_name(table));
+		paxos_ddl_require_usage(&c.op, nsp);
+		if (paxos_object_id(NamespaceRelationId, nsp) != 0)
+			paxos_object_need(&c.op, paxos_object_id(NamespaceRelationId, nsp));
+		if (c.op.schema == NULL)
+			c.op.schema = paxos_schema_name(nsp);
+		c.op.table_ids[c.op.n_tables] = paxos_known_table_id(table);
+		c.op.altered[c.op.n_tables] = paxos_table_altered(c.op.table_ids[c.op.n_tables]);
+		c.op.n_tables++;
 		relation_close(rel, AccessShareLock);
 	}
-	op.sql = sql.data;
-	paxos_ddl_ask_roles(lappend(roles, GetUserNameFromId(grantor, false)));
+	if (c.op.sql == NULL)
+		return true;
+	paxos_ddl_ask_roles(lappend(c.roles, GetUserNameFromId(c.grantor, false)));
 	if (u->qc)
-		SetQueryCompletion(u->qc, stmt->is_grant ? CMDTAG_GRANT : CMDTAG_REVOKE, 0);
-	if (!paxos_ddl_submit(&op))
-		return false;
-	if (on_members && paxos_ddl_in_transaction)
-		paxos_define_depends_on_all(defined);
-	return true;
+		SetQueryCompletion(u->qc, CreateCommandTag(u->pstmt->utilityStmt), 0);
+	return end_command(&c, paxos_ddl_submit(&c.op));
 }
 
 /* DROP OWNED takes back what the roles have been granted, on this node only. */
@@ -380,7 +421,7 @@ attempt(PaxosUtility *u, void *arg)
 						errmsg("cannot change privileges on consensus tables and local tables "
 							   "in one statement"),
 						errhint("Name them one by one.")));
-	return grant(u, stmt, relids);
+	return grant_on_tables(u, relids);
 }
 
 bool

@@ -7,6 +7,9 @@
  * command is executed as the chosen role, which is then its own first choice everywhere.  If that role could not execute
  * it, the user does, provided that the OIDs do not matter.
  *
+ * The ACLs before and after a trial would not tell the grantor: a statement can change nothing here, and yet must take
+ * effect at its slot, after one from another node.
+ *
  * No state.
  */
 #include "postgres.h"
@@ -101,9 +104,8 @@ add_target(List *targets, AclMode privileges, const Acl *acl)
 	return lappend(targets, target);
 }
 
-/* Does the ACL give one of the statement's grantees any of these privileges or options? */
-static bool
-grantee_has(const GrantStmt *stmt, const Acl *acl, AclMode mode)
+bool
+paxos_grantee_has(const GrantStmt *stmt, const Acl *acl, AclMode mode)
 {
 	ListCell *lc;
 
@@ -175,7 +177,7 @@ targets_of(const GrantStmt *stmt, const ObjectAddress *object)
 		AclMode privileges = named_privileges(stmt, column->name);
 
 		/* Revoking a privilege on a table revokes it on the columns, too. */
-		if (!stmt->is_grant && grantee_has(stmt, column->acl, whole))
+		if (!stmt->is_grant && paxos_grantee_has(stmt, column->acl, whole))
 			privileges |= whole & ACL_ALL_RIGHTS_COLUMN;
 		targets = add_target(targets, privileges, aclconcat(acl, column->acl));
 	}
@@ -213,22 +215,32 @@ rival_of(const Target *target, Oid best, Oid owner)
 	return InvalidOid;
 }
 
-static bool
-may_name(Oid role, const ObjectAddress *object)
+List *
+paxos_schemas_in_name(const ObjectAddress *object)
 {
-	Oid nsp = paxos_object_schema(object);
-	bool may = !OidIsValid(nsp) || PaxosSchemaAclCheck(nsp, role, ACL_USAGE) == ACLCHECK_OK;
+	List *schemas = list_make1_oid(paxos_object_schema(object));
 	Oid *types = NULL;
 	int n_types = 0;
 
 	if (object->classId == ProcedureRelationId)
 		(void) get_func_signature(object->objectId, &types, &n_types);
 	for (int i = 0; i < n_types; i++)
+		schemas = lappend_oid(schemas,
+							  paxos_object_schema(&(ObjectAddress){TypeRelationId, types[i], 0}));
+	return list_delete_oid(schemas, InvalidOid);
+}
+
+static bool
+may_name(Oid role, const ObjectAddress *object)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_schemas_in_name(object))
 	{
-		nsp = paxos_object_schema(&(ObjectAddress){TypeRelationId, types[i], 0});
-		may &= PaxosSchemaAclCheck(nsp, role, ACL_USAGE) == ACLCHECK_OK;
+		if (PaxosSchemaAclCheck(lfirst_oid(lc), role, ACL_USAGE) != ACLCHECK_OK)
+			return false;
 	}
-	return may;
+	return true;
 }
 
 /* A superuser would act as the owner.  A REVOKE that reaches the columns fails without a privilege on them. */
@@ -241,6 +253,31 @@ can_execute(Oid role, const GrantStmt *stmt, const ObjectAddress *object)
 	return may_name(role, object) && (role == paxos_object_owner(object) || !superuser_arg(role)) &&
 		   (!reaches_columns ||
 			pg_class_aclcheck(object->objectId, role, ACL_ALL_RIGHTS_COLUMN) == ACLCHECK_OK);
+}
+
+bool
+paxos_has_grant_option(const ObjectAddress *object)
+{
+	int cache = get_object_catcache_oid(object->classId);
+	HeapTuple tuple = SearchSysCacheCopy1(cache, ObjectIdGetDatum(object->objectId));
+	bool isnull;
+	Oid owner;
+	Datum acl;
+
+	if (!HeapTupleIsValid(tuple))
+		return true;
+	owner = DatumGetObjectId(
+		SysCacheGetAttr(cache, tuple, get_object_attnum_owner(object->classId), &isnull));
+	if (has_privs_of_role(GetUserId(), owner))
+		return true;
+	acl = SysCacheGetAttr(cache, tuple, get_object_attnum_acl(object->classId), &isnull);
+	if (!isnull &&
+		aclmask(DatumGetAclP(acl), GetUserId(), owner, ACLITEM_ALL_GOPTION_BITS, ACLMASK_ANY) != 0)
+		return true;
+	return object->classId == RelationRelationId &&
+		   pg_attribute_aclcheck_all(object->objectId, GetUserId(),
+									 ACL_GRANT_OPTION_FOR(ACL_ALL_RIGHTS_COLUMN),
+									 ACLMASK_ANY) == ACLCHECK_OK;
 }
 
 void
@@ -296,9 +333,9 @@ paxos_grant_depends_on_members(const GrantStmt *stmt, const ObjectAddress *objec
 		return true;
 	if (stmt->is_grant)
 		return false;
-	revokes_option = grantee_has(stmt, paxos_acl_of(object), ACLITEM_ALL_GOPTION_BITS);
+	revokes_option = paxos_grantee_has(stmt, paxos_acl_of(object), ACLITEM_ALL_GOPTION_BITS);
 	foreach (lc, columns_of(object))
 		revokes_option |=
-			grantee_has(stmt, ((const Column *) lfirst(lc))->acl, ACLITEM_ALL_GOPTION_BITS);
+			paxos_grantee_has(stmt, ((const Column *) lfirst(lc))->acl, ACLITEM_ALL_GOPTION_BITS);
 	return revokes_option;
 }

@@ -7,6 +7,16 @@
 
 #include "catalog/objectaddress.h"
 #include "nodes/parsenodes.h"
+#include "utils/acl.h"
+
+/* Of the current user, for any privilege.  True for an object that has just been dropped. */
+extern bool paxos_has_grant_option(const ObjectAddress *object);
+
+/* Does the ACL give one of the statement's grantees any of these privileges or options? */
+extern bool paxos_grantee_has(const GrantStmt *stmt, const Acl *acl, AclMode mode);
+
+/* The schemas that a role needs to name the object, with those of a function's arguments. */
+extern List *paxos_schemas_in_name(const ObjectAddress *object);
 
 /* For the current user's statement, and one of its objects.  Raises 0A000 if no single role has the same effect. */
 extern Oid paxos_grantor(const GrantStmt *stmt, const ObjectAddress *object);

@@ -144,14 +144,16 @@ check_interleaved(const PaxosAlter *s, Oid sequence, DefElem *e, bool alone)
 		/* Every node must have a value left. */
 		if (e->arg != NULL && !paxos_sequence_leaves_room(defGetInt64(e), current.seqmax))
 			ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-							errmsg("%s value (" INT64_FORMAT ") cannot be greater than MAXVALUE (" INT64_FORMAT ") less %d",
+							errmsg("%s value (" INT64_FORMAT
+								   ") cannot be greater than MAXVALUE (" INT64_FORMAT ") less %d",
 								   strcmp(e->defname, "start") == 0 ? "START" : "RESTART",
 								   defGetInt64(e), current.seqmax, PAXOS_SEQUENCE_STEP)));
 	}
 	else if (strcmp(e->defname, "cache") != 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("this change of a sequence is not supported on consensus table \"%s\"", s->name),
+				 errmsg("this change of a sequence is not supported on consensus table \"%s\"",
+						s->name),
 				 errdetail("Each node's sequence counts in steps of %d, so that no two nodes "
 						   "draw the same value; RESTART, START and CACHE can be changed.",
 						   PAXOS_SEQUENCE_STEP)));
@@ -195,7 +197,8 @@ alter_sequence(PaxosAlter *s, AttrNumber attnum, Oid sequence, const List *optio
 					 "Drop it instead.");
 	rounded = !ordered && paxos_option_of(change.options, "as") == NULL;
 	appendStringInfo(&s->sql, rounded ? "ALTER TABLE %s ALTER COLUMN %s" : "ALTER SEQUENCE %s.%s",
-					 paxos_alter_qualified(s), quote_identifier(get_attname(s->table, attnum, false)));
+					 paxos_alter_qualified(s),
+					 quote_identifier(get_attname(s->table, attnum, false)));
 	foreach (lc, change.options)
 	{
 		DefElem *e = lfirst_node(DefElem, lc);
@@ -203,7 +206,8 @@ alter_sequence(PaxosAlter *s, AttrNumber attnum, Oid sequence, const List *optio
 
 		if (!ordered)
 			check_interleaved(s, sequence, e, list_length(change.options) == 1);
-		appendStringInfo(&s->sql, " %s%s", rounded && !is_restart ? "SET " : "", deparse_option(s, e));
+		appendStringInfo(&s->sql, " %s%s", rounded && !is_restart ? "SET " : "",
+						 deparse_option(s, e));
 		restarts |= is_restart;
 	}
 
@@ -314,8 +318,9 @@ check_may_own(const PaxosAlter *s, Oid sequence, const char *column)
 {
 	Form_pg_attribute att = column_named(s->table, column);
 	FormData_pg_attribute as_needed = *att;
-	Oid own_default = att->atthasdef ? default_drawing_from(s->table, att->attnum, sequence) : InvalidOid;
-	
+	Oid own_default =
+		att->atthasdef ? default_drawing_from(s->table, att->attnum, sequence) : InvalidOid;
+
 	if (!paxos_ddl_may_take_sequence(sequence, s->owner, own_default))
 		paxos_refuse(
 			s->table, "owning such a sequence",

@@ -1,6 +1,6 @@
 /*
  * object.c
- *	  Objects that exist on every node (ddl/catalog/object.c), made, changed, granted and dropped where
+ *	  Objects that exist on every node (ddl/catalog/object.c), made, changed and dropped where
  *	  the statement is issued: tried, written down, sent.
  *
  * Which statements those are is the business of ddl/origin/object_statement.c.  A statement is tried in a
@@ -94,9 +94,6 @@
 #include "ddl/trial/trial.h"
 #include "gate/domain_constant.h"
 #include "gate/origin.h"
-#include "privileges/grant.h"
-#include "privileges/grant_option.h"
-#include "privileges/grantor.h"
 #include "privileges/kept_privileges.h"
 #include "privileges/owner_privileges.h"
 #include "roles/catalog_read.h"
@@ -701,80 +698,6 @@ paxos_object_alter_sequence(PaxosUtility *u, const ObjectAddress *object)
 		AcceptInvalidationMessages();
 	}
 	return paxos_object_change(&others, object);
-}
-
-/* ------------------------------------------------------------------
- * GRANT and REVOKE
- * ------------------------------------------------------------------
- */
-
-/* The grantor looks up the name on each node, with the types of a function's arguments. */
-static void
-require_usage_for_name(PaxosDdlOp *op, const ObjectAddress *object)
-{
-	Oid *types = NULL;
-	int n_types = 0;
-
-	(void) paxos_ddl_role_may(op, paxos_object_schema(object), ACL_USAGE);
-	if (object->classId == ProcedureRelationId)
-		(void) get_func_signature(object->objectId, &types, &n_types);
-	for (int i = 0; i < n_types; i++)
-	{
-		ObjectAddress type = {TypeRelationId, types[i], 0};
-
-		(void) paxos_ddl_role_may(op, paxos_object_schema(&type), ACL_USAGE);
-	}
-}
-
-/* All of them are ours. */
-bool
-paxos_object_grant(PaxosUtility *u, GrantStmt *stmt, List *objects)
-{
-	PaxosDdlOp op = {0};
-	StringInfoData sql;
-	List *roles = NIL;
-	Oid grantor = InvalidOid;
-	px_slot defined = paxos_define_last_visible();
-	bool on_members = false;
-	ListCell *lc;
-
-	begin(u);
-	paxos_ddl_try_grant(u);
-	objects = paxos_grantable_objects(objects);
-	if (objects == NIL)
-		return true;
-	initStringInfo(&sql);
-	op.kind = PAXOS_DDL_NOTE_OBJECT;
-	foreach (lc, objects)
-	{
-		ObjectAddress *object = lfirst(lc);
-		int64 id = paxos_object_id(object->classId, object->objectId);
-		Oid role;
-
-		if (id == 0)
-			return false;
-		role = paxos_grantor(stmt, object);
-		on_members |= paxos_grant_depends_on_members(stmt, object, role);
-		paxos_grantor_check_same(grantor, role);
-		grantor = role;
-		if (op.schema == NULL)
-			op.schema = paxos_object_name(object);
-		paxos_object_need(&op, id);
-		appendStringInfoString(&sql, sql.len > 0 ? "; " : "");
-		paxos_deparse_privileges(&sql, stmt);
-		appendStringInfo(&sql, " ON %s %s", paxos_object_kind_in_grant(object),
-						 paxos_object_name(object));
-		paxos_deparse_grantees(&sql, stmt, &roles);
-	}
-	op.owner = GetUserNameFromId(grantor, false);
-	foreach (lc, objects)
-		require_usage_for_name(&op, lfirst(lc));
-	op.sql = sql.data;
-	if (!paxos_object_send(u, &op))
-		return false;
-	if (on_members && paxos_ddl_in_transaction)
-		paxos_define_depends_on_all(defined);
-	return true;
 }
 
 /* ------------------------------------------------------------------

@@ -33,9 +33,6 @@ extern bool paxos_object_change(PaxosUtility *u, const ObjectAddress *object);
 /* Options that would change nothing are left out. */
 extern bool paxos_object_alter_sequence(PaxosUtility *u, const ObjectAddress *object);
 
-/* GRANT and REVOKE; all of the objects exist on every node. */
-extern bool paxos_object_grant(PaxosUtility *u, GrantStmt *stmt, List *objects);
-
 /* named: of ObjectAddress *; tables: consensus tables that go, too. */
 extern bool paxos_object_drop(PaxosUtility *u, DropStmt *stmt, List *named, List *tables);
 

@@ -147,26 +147,6 @@ lock_schema(const char *name)
 	return nsp;
 }
 
-static bool
-has_grantee_of(const Acl *acl, const GrantStmt *stmt)
-{
-	ListCell *lc;
-
-	foreach (lc, stmt->grantees)
-	{
-		const RoleSpec *grantee = lfirst(lc);
-		Oid role =
-			grantee->roletype == ROLESPEC_PUBLIC ? ACL_ID_PUBLIC : get_rolespec_oid(grantee, false);
-
-		for (int i = 0; i < ACL_NUM(acl); i++)
-		{
-			if (ACL_DAT(acl)[i].ai_grantee == role)
-				return true;
-		}
-	}
-	return false;
-}
-
 /*
  * Whoever may execute an administrative function can become a superuser, so these are revoked, but not granted.  The extension's
  * other functions are not meant if they are in the application's schema.
@@ -178,8 +158,9 @@ is_left_out(const GrantStmt *stmt, const ObjectAddress *object, Oid nsp)
 		return false;
 	if (object->classId != ProcedureRelationId || !paxos_function_is_restricted(object->objectId))
 		return nsp != paxos_own_schema();
-	return stmt->is_grant || (nsp != paxos_own_schema() &&
-							  !(superuser() && has_grantee_of(paxos_acl_of(object), stmt)));
+	return stmt->is_grant ||
+		   (nsp != paxos_own_schema() &&
+			!(superuser() && paxos_grantee_has(stmt, paxos_acl_of(object), ~(AclMode) 0)));
 }
 
 static List *

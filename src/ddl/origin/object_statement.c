@@ -56,6 +56,7 @@
 #include "sequences/owned_catalog.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
+#include "privileges/grant.h"
 
 bool
 paxos_replicates_all_ddl(void)
@@ -762,7 +763,7 @@ statement(PaxosUtility *u, bool *done)
 								errmsg("cannot change privileges on replicated objects and local "
 									   "objects in one statement"),
 								errhint("Name them one by one.")));
-			*done = paxos_object_grant(u, s, objects);
+			*done = paxos_grant_on_objects(u, objects);
 			return true;
 		}
 		case T_RenameStmt:

@@ -80,6 +80,7 @@ $new->node(1)->sql("CREATE TABLE mine_id_seq () USING heap");
 $m->sql("CREATE TABLE mine (id bigint NOT NULL, v text) USING paxos");
 $m->sql("CREATE SEQUENCE mine_id_seq");
 $m->fails("ALTER SEQUENCE mine_id_seq OWNED BY mine.v", '0A000', qr/cannot become serial/, 'a column that is no integer');
+$m->fails("ALTER SEQUENCE mine_id_seq OWNED BY mine.ctid", '0A000', qr/cannot become serial/, 'a system column');
 $m->fails("ALTER SEQUENCE mine_id_seq OWNED BY mine.w", '42703', qr/does not exist/, 'a column that is not there');
 $m->sql("CREATE TABLE theirs (id int DEFAULT nextval('mine_id_seq')) USING heap");
 $m->fails("ALTER SEQUENCE mine_id_seq OWNED BY mine.id", '0A000', qr/such a sequence/, 'a sequence that something of this node uses');

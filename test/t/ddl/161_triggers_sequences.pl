@@ -58,6 +58,8 @@ is(join(' ', map { $_->sql_after_barrier("INSERT INTO t (v) VALUES (0) RETURNING
 $n1->fails("ALTER SEQUENCE t_s_seq $_", '0A000', qr/this change of a sequence is not supported.*counts in steps of 32/s, "refused: $_")
   for 'INCREMENT BY 5', 'MAXVALUE 100', 'CYCLE';
 $n1->fails("ALTER SEQUENCE t_s_seq RESTART WITH 2147483640", '22023', qr/RESTART value/, 'too near to the end');
+$n1->fails("ALTER SEQUENCE t_s_seq $_", '22023', qr/MINVALUE|CACHE/, "PostgreSQL rejects $_") for 'RESTART 0', 'START 0', 'CACHE 0';
+$n1->fails("ALTER SEQUENCE t_s_seq CACHE 2 CACHE 3", '42601', qr/redundant/, 'an option twice');
 $n1->fails("ALTER TABLE t ALTER COLUMN v RESTART", '55000', qr/is not an identity column/, 'no identity column');
 
 # A member that comes later.

@@ -167,6 +167,12 @@ __DATA__
 1 ALTER SEQUENCE t_id_seq AS bigint MAXVALUE 4000000000000000 INCREMENT 10
 3 INSERT INTO t (v) VALUES ('i') RETURNING id
 2 ALTER SEQUENCE t_id_seq INCREMENT 0
+2 ALTER SEQUENCE t_id_seq AS text
+2 ALTER SEQUENCE t_id_seq RENAME TO o
+2 ALTER TABLE o ALTER id SET CACHE 0
+2 ALTER TABLE o ALTER missing RESTART
+2 CREATE TABLE widened (id serial); ALTER SEQUENCE widened_id_seq AS bigint MAXVALUE 2147483647
+3 SELECT data_type, max_value FROM pg_sequences WHERE sequencename = 'widened_id_seq'
 2 SELECT nextval('t_id_seq')
 -- restarts
 2 ALTER SEQUENCE s RESTART WITH 500
