@@ -18,6 +18,7 @@
 
 #include "access/genam.h"
 #include "access/htup_details.h"
+#include "access/relation.h"
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
@@ -411,6 +412,18 @@ paxos_range_write(uint64 id, const px_range *range)
  * ------------------------------------------------------------------
  */
 
+/* A trial can give a new sequence to a consensus table. */
+static bool
+is_made_by_trial(Oid relid)
+{
+	Relation rel = paxos_trying ? try_relation_open(relid, AccessShareLock) : NULL;
+	bool made = rel != NULL && rel->rd_createSubid == GetCurrentSubTransactionId();
+
+	if (rel != NULL)
+		relation_close(rel, AccessShareLock);
+	return made;
+}
+
 bool
 paxos_ordered_or_to_be(Oid relid)
 {
@@ -418,7 +431,8 @@ paxos_ordered_or_to_be(Oid relid)
 		return true;
 	return (paxos_applying ? paxos_ordered_seed != 0
 						   : paxos_sequences == PAXOS_SEQUENCES_ORDERED) &&
-		   !paxos_ddl_is_known(relid) && paxos_object_id(RelationRelationId, relid) == 0;
+		   (!paxos_ddl_is_known(relid) || is_made_by_trial(relid)) &&
+		   paxos_object_id(RelationRelationId, relid) == 0;
 }
 
 static void
