@@ -169,7 +169,10 @@ static void
 try_change(PaxosAlter *s, PaxosUtility *u, void *arg)
 {
 	const Change *change = arg;
+	TypeName *type = (TypeName *) paxos_option_of(change->options, "as");
 
+	if (type != NULL && !paxos_is_ordered(change->sequence)) /* as at the slot */
+		paxos_sequence_fit_type(change->sequence, typenameTypeId(NULL, type));
 	paxos_sequence_alter(change->sequence, change->options);
 	if (!paxos_ddl_in_transaction)
 		paxos_sequence_unlock(&(ObjectAddress){RelationRelationId, change->sequence, 0});
