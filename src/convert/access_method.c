@@ -53,7 +53,6 @@
 #include "storage/lmgr.h"
 #include "storage/lock.h"
 #include "utils/acl.h"
-#include "utils/fmgroids.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
@@ -62,6 +61,7 @@
 
 #include "acceptor/lock.h"
 #include "base/address_list.h"
+#include "base/catalog_scan.h"
 #include "base/compat.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
@@ -130,32 +130,17 @@ drop_own_triggers(Oid relid)
 {
 	Oid functions[] = {paxos_internal_function("backstop", 0, NULL),
 					   paxos_internal_function("capture", 0, NULL)};
-	Relation catalog = table_open(TriggerRelationId, RowExclusiveLock);
-	List *found = NIL;
-	ScanKeyData key;
-	SysScanDesc scan;
-	HeapTuple tuple;
 	ListCell *lc;
 
-	ScanKeyInit(&key, Anum_pg_trigger_tgrelid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(relid));
-	scan = systable_beginscan(catalog, TriggerRelidNameIndexId, true, NULL, 1, &key);
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	LockRelationOid(TriggerRelationId, RowExclusiveLock);
+	foreach (lc, paxos_scan_oid(TriggerRelationId, TriggerRelidNameIndexId, Anum_pg_trigger_tgrelid,
+								relid))
 	{
-		Form_pg_trigger t = (Form_pg_trigger) GETSTRUCT(tuple);
+		const FormData_pg_trigger *t = lfirst_form(lc);
 
 		if (t->tgisinternal && (t->tgfoid == functions[0] || t->tgfoid == functions[1]))
-			found = lappend_oid(found, t->oid);
-	}
-	systable_endscan(scan);
-	table_close(catalog, NoLock);
-	foreach (lc, found)
-	{
-		ObjectAddress trigger;
-
-		ObjectAddressSet(trigger, TriggerRelationId, lfirst_oid(lc));
-		performDeletion(&trigger, DROP_RESTRICT,
-						PERFORM_DELETION_INTERNAL | PERFORM_DELETION_QUIETLY);
+			performDeletion(&(ObjectAddress){TriggerRelationId, t->oid, 0}, DROP_RESTRICT,
+							PERFORM_DELETION_INTERNAL | PERFORM_DELETION_QUIETLY);
 	}
 	CommandCounterIncrement();
 }

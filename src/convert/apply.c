@@ -19,12 +19,10 @@
  */
 #include "postgres.h"
 
-#include "access/htup_details.h"
 #include "access/relation.h"
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
-#include "catalog/indexing.h"
 #include "catalog/pg_am.h"
 #include "catalog/pg_attrdef.h"
 #include "catalog/pg_class.h"
@@ -35,9 +33,9 @@
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
-#include "utils/syscache.h"
 
 #include "apply/write_set.h"
+#include "base/catalog_scan.h"
 #include "base/compat.h"
 #include "base/shmem.h"
 #include "convert/access_method.h"
@@ -202,20 +200,6 @@ make_ordered(const PaxosConversion *conversion, const PaxosConverted *object, bo
 	paxos_ordered_store(&sequence);
 }
 
-/* A partitioned table and its indexes have no files. */
-static void
-mark_logged(Oid relid)
-{
-	Relation classes = table_open(RelationRelationId, RowExclusiveLock);
-	HeapTuple tuple = SearchSysCacheCopy1(RELOID, ObjectIdGetDatum(relid));
-
-	if (!HeapTupleIsValid(tuple))
-		elog(ERROR, "cache lookup failed for relation %u", relid);
-	((Form_pg_class) GETSTRUCT(tuple))->relpersistence = RELPERSISTENCE_PERMANENT;
-	CatalogTupleUpdate(classes, &tuple->t_self, tuple);
-	table_close(classes, RowExclusiveLock);
-}
-
 static void
 make_logged(Oid relid)
 {
@@ -234,8 +218,11 @@ make_logged(Oid relid)
 		paxos_ddl_empty(relid);
 	else
 	{
+		/* A partitioned table and its indexes have no files. */
 		foreach (lc, parts)
-			mark_logged(lfirst_oid(lc));
+			(void) paxos_object_set(RelationRelationId, lfirst_oid(lc),
+									Anum_pg_class_relpersistence,
+									CharGetDatum(RELPERSISTENCE_PERMANENT), false);
 	}
 	CommandCounterIncrement();
 }

@@ -27,8 +27,6 @@
  */
 #include "postgres.h"
 
-#include "access/genam.h"
-#include "access/htup_details.h"
 #include "access/table.h"
 #include "access/tableam.h"
 #include "access/xact.h"
@@ -53,7 +51,6 @@
 #include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
-#include "utils/fmgroids.h"
 #include "utils/fmgrprotos.h"
 #include "utils/guc.h"
 #include "utils/inval.h"
@@ -82,6 +79,7 @@
 #include "ddl/bindings/loadable.h"
 #include "ddl/bindings/reparse.h"
 #include "ddl/bindings/since_trial.h"
+#include "ddl/catalog/cascade.h"
 #include "ddl/catalog/matview.h"
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
@@ -249,7 +247,6 @@ is_constraint_of(Oid constraint, Oid relid)
 static void
 check_dependents(Oid relid)
 {
-	Relation depend = table_open(DependRelationId, AccessShareLock);
 	Oid type = get_rel_type_id(relid);
 	List *types = list_make2_oid(type, get_array_type(type));
 	List *parts = list_concat_copy(types, paxos_conversion_relations(relid));
@@ -257,18 +254,13 @@ check_dependents(Oid relid)
 	for (int i = 0; i < list_length(parts); i++)
 	{
 		bool is_type = i < list_length(types);
-		ScanKeyData key[2];
-		SysScanDesc scan;
-		HeapTuple tuple;
+		ObjectAddress part = {is_type ? TypeRelationId : RelationRelationId, list_nth_oid(parts, i),
+							  0};
+		ListCell *lc;
 
-		ScanKeyInit(&key[0], Anum_pg_depend_refclassid, BTEqualStrategyNumber, F_OIDEQ,
-					ObjectIdGetDatum(is_type ? TypeRelationId : RelationRelationId));
-		ScanKeyInit(&key[1], Anum_pg_depend_refobjid, BTEqualStrategyNumber, F_OIDEQ,
-					ObjectIdGetDatum(list_nth_oid(parts, i)));
-		scan = systable_beginscan(depend, DependReferenceIndexId, true, NULL, 2, key);
-		while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+		foreach (lc, paxos_dependencies_on(&part))
 		{
-			Form_pg_depend d = (Form_pg_depend) GETSTRUCT(tuple);
+			Form_pg_depend d = lfirst(lc);
 			ObjectAddress other;
 
 			/* what else goes with it is part of it; publications may list it */
@@ -289,9 +281,7 @@ check_dependents(Oid relid)
 							   getObjectDescription(&other, false)),
 					 errhint("Drop what depends on the table first.")));
 		}
-		systable_endscan(scan);
 	}
-	table_close(depend, AccessShareLock);
 }
 
 /* ------------------------------------------------------------------

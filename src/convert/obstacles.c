@@ -18,11 +18,9 @@
  */
 #include "postgres.h"
 
-#include "access/htup_details.h"
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
-#include "catalog/indexing.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_class.h"
@@ -43,6 +41,7 @@
 #include "utils/snapmgr.h"
 
 #include "acceptor/caller.h"
+#include "base/catalog_scan.h"
 #include "base/command_text.h"
 #include "base/compat.h"
 #include "base/error.h"
@@ -181,11 +180,8 @@ has_text(const List *texts, const char *text)
 static bool
 is_obstacle(const ErrorData *error)
 {
-	int category = ERRCODE_TO_CATEGORY(error->sqlerrcode);
-
-	return category != ERRCODE_OPERATOR_INTERVENTION && category != ERRCODE_TRANSACTION_ROLLBACK &&
-		   category != ERRCODE_INSUFFICIENT_RESOURCES && category != ERRCODE_SYSTEM_ERROR &&
-		   error->sqlerrcode != ERRCODE_LOCK_NOT_AVAILABLE;
+	return !paxos_error_is_transient(error) &&
+		   ERRCODE_TO_CATEGORY(error->sqlerrcode) != ERRCODE_SYSTEM_ERROR;
 }
 
 static void
@@ -579,25 +575,14 @@ static void
 move_away(Oid class_id, Oid object_id)
 {
 	ObjectAddress object = {class_id, object_id, 0};
-	int column = get_object_attnum_namespace(class_id);
 	char *name = psprintf("%s_%u", paxos_scratch_name("original"), paxos_object_schema(&object));
 	Oid schema = get_namespace_oid(name, true);
-	bool isnull = false;
-	Datum value;
-	Relation catalog;
-	HeapTuple tuple;
 
 	if (!OidIsValid(schema))
 		schema = NamespaceCreate(name, BOOTSTRAP_SUPERUSERID, false);
-	value = ObjectIdGetDatum(schema);
-	catalog = table_open(class_id, RowExclusiveLock);
-	tuple = get_catalog_object_by_oid(catalog, get_object_attnum_oid(class_id), object_id);
-	if (tuple == NULL)
+	if (!paxos_object_set(class_id, object_id, get_object_attnum_namespace(class_id),
+						  ObjectIdGetDatum(schema), true))
 		paxos_object_is_gone();
-	CatalogTupleUpdate(
-		catalog, &tuple->t_self,
-		heap_modify_tuple_by_cols(tuple, RelationGetDescr(catalog), 1, &column, &value, &isnull));
-	table_close(catalog, RowExclusiveLock);
 	CommandCounterIncrement();
 }
 

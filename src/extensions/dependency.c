@@ -12,15 +12,12 @@
  */
 #include "postgres.h"
 
-#include "access/genam.h"
-#include "access/htup_details.h"
-#include "access/table.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/pg_depend.h"
 #include "catalog/pg_extension.h"
-#include "utils/fmgroids.h"
 
+#include "base/catalog_scan.h"
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
 #include "extensions/catalog.h"
@@ -40,20 +37,14 @@ is_replicated(const FormData_pg_depend *d)
 static List *
 stale_dependencies(void)
 {
-	Relation catalog = table_open(DependRelationId, AccessShareLock);
 	Oid extension = InvalidOid;
 	bool keeps_members = false;
 	List *stale = NIL;
-	ScanKeyData key;
-	SysScanDesc scan;
-	HeapTuple tuple;
+	ListCell *lc;
 
-	ScanKeyInit(&key, Anum_pg_depend_refclassid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(ExtensionRelationId));
-	scan = systable_beginscan(catalog, DependReferenceIndexId, true, NULL, 1, &key);
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	foreach (lc, paxos_scan_dependencies_on(ExtensionRelationId, InvalidOid, NULL))
 	{
-		const FormData_pg_depend *d = (Form_pg_depend) GETSTRUCT(tuple);
+		Form_pg_depend d = lfirst_form(lc);
 		bool was_added;
 
 		if (d->refobjid != extension)
@@ -65,10 +56,8 @@ stale_dependencies(void)
 		was_added = d->deptype == DEPENDENCY_EXTENSION && !keeps_members &&
 					!paxos_belongs_to_superuser(d->classid, d->objid);
 		if ((was_added || d->deptype == DEPENDENCY_AUTO_EXTENSION) && is_replicated(d))
-			stale = lappend(stale, GETSTRUCT(heap_copytuple(tuple)));
+			stale = lappend(stale, d);
 	}
-	systable_endscan(scan);
-	table_close(catalog, AccessShareLock);
 	return stale;
 }
 

@@ -12,17 +12,15 @@
  */
 #include "postgres.h"
 
-#include "access/htup_details.h"
-#include "access/table.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
-#include "catalog/indexing.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_extension.h"
 #include "commands/extension.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
 
+#include "base/catalog_scan.h"
 #include "command/ddl_option.h"
 #include "ddl/apply/statement.h"
 #include "ddl/bindings/local_extension.h"
@@ -43,14 +41,8 @@ owner_of(Oid extension)
 static void
 set_owner(Oid extension, Oid owner)
 {
-	Relation catalog = table_open(ExtensionRelationId, RowExclusiveLock);
-	HeapTuple row = get_catalog_object_by_oid(catalog, Anum_pg_extension_oid, extension);
-
-	if (!HeapTupleIsValid(row))
-		elog(ERROR, "could not find extension %u", extension);
-	((Form_pg_extension) GETSTRUCT(row))->extowner = owner;
-	CatalogTupleUpdate(catalog, &row->t_self, row);
-	table_close(catalog, RowExclusiveLock);
+	(void) paxos_object_set(ExtensionRelationId, extension, Anum_pg_extension_extowner,
+							ObjectIdGetDatum(owner), false);
 	changeDependencyOnOwner(ExtensionRelationId, extension, owner);
 	CommandCounterIncrement();
 }

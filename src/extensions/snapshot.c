@@ -18,7 +18,6 @@
 #include "postgres.h"
 
 #include "access/htup_details.h"
-#include "access/table.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/namespace.h"
@@ -26,6 +25,7 @@
 #include "catalog/pg_extension.h"
 #include "catalog/pg_namespace.h"
 #include "commands/extension.h"
+#include "base/catalog_scan.h"
 #include "extensions/restore.h"
 #include "miscadmin.h"
 #include "parser/parser.h"
@@ -297,10 +297,8 @@ paxos_extensions_in_schema(Oid nsp)
 static bool
 is_relocatable(Oid extension)
 {
-	Relation catalog = table_open(ExtensionRelationId, AccessShareLock);
-	HeapTuple row = get_catalog_object_by_oid(catalog, Anum_pg_extension_oid, extension);
+	HeapTuple row = paxos_object_row(ExtensionRelationId, extension);
 
-	table_close(catalog, AccessShareLock);
 	return HeapTupleIsValid(row) && ((Form_pg_extension) GETSTRUCT(row))->extrelocatable;
 }
 

@@ -12,9 +12,7 @@
  */
 #include "postgres.h"
 
-#include "access/genam.h"
 #include "access/htup_details.h"
-#include "access/table.h"
 #include "access/transam.h"
 #include "catalog/pg_event_trigger.h"
 #include "catalog/pg_language.h"
@@ -28,6 +26,7 @@
 #include "utils/memutils.h"
 #include "utils/plancache.h"
 
+#include "base/catalog_scan.h"
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/search_path.h"
@@ -64,22 +63,17 @@ paxos_event_trigger(void)
 char *
 paxos_event_trigger_with(Oid function, bool for_origin)
 {
-	Relation rel = table_open(EventTriggerRelationId, AccessShareLock);
-	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
-	char *name = NULL;
-	HeapTuple tuple;
+	ListCell *lc;
 
-	while (name == NULL && HeapTupleIsValid(tuple = systable_getnext(scan)))
+	foreach (lc, paxos_scan_all(EventTriggerRelationId, NULL))
 	{
-		Form_pg_event_trigger form = (Form_pg_event_trigger) GETSTRUCT(tuple);
+		Form_pg_event_trigger form = lfirst_form(lc);
 
 		if (form->evtfoid == function && form->evtenabled != TRIGGER_DISABLED &&
 			(!for_origin || form->evtenabled == TRIGGER_FIRES_ON_ORIGIN))
-			name = pstrdup(NameStr(form->evtname));
+			return NameStr(form->evtname);
 	}
-	systable_endscan(scan);
-	table_close(rel, AccessShareLock);
-	return name;
+	return NULL;
 }
 
 static const FormData_pg_proc *

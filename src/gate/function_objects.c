@@ -11,9 +11,7 @@
  */
 #include "postgres.h"
 
-#include "access/genam.h"
 #include "access/htup_details.h"
-#include "access/table.h"
 #include "access/transam.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_depend.h"
@@ -22,10 +20,10 @@
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
-#include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 
 #include "base/address_list.h"
+#include "base/catalog_scan.h"
 #include "ddl/catalog/cascade.h"
 #include "ddl/catalog/changed_rows.h"
 #include "ddl/catalog/object.h"
@@ -223,36 +221,16 @@ paxos_is_users_local_cast(const FormData_pg_cast *cast)
 	return paxos_is_local_cast(cast) && paxos_is_users_cast(cast);
 }
 
-/* Without a snapshot: as they are now. */
-static List *
-created_casts(Snapshot snapshot)
-{
-	Relation rel = table_open(CastRelationId, AccessShareLock);
-	List *casts = NIL;
-	ScanKeyData key;
-	SysScanDesc scan;
-	HeapTuple tuple;
-
-	ScanKeyInit(&key, Anum_pg_cast_oid, BTGreaterEqualStrategyNumber, F_OIDGE,
-				ObjectIdGetDatum(FirstNormalObjectId));
-	scan = systable_beginscan(rel, CastOidIndexId, true, snapshot, 1, &key);
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
-		casts = lappend(casts, GETSTRUCT(heap_copytuple(tuple)));
-	systable_endscan(scan);
-	table_close(rel, AccessShareLock);
-	return casts;
-}
-
 List *
 paxos_created_casts(bool (*matches)(const FormData_pg_cast *))
 {
-	List *casts = created_casts(NULL);
+	List *casts = NIL;
 	ListCell *lc;
 
-	foreach (lc, casts)
+	foreach (lc, paxos_scan_created(CastRelationId, NULL))
 	{
-		if (!matches(lfirst(lc)))
-			casts = foreach_delete_current (casts, lc);
+		if (matches(lfirst_form(lc)))
+			casts = lappend(casts, lfirst_form(lc));
 	}
 	return casts;
 }
@@ -298,9 +276,11 @@ paxos_users_types_among(const List *objects)
 const char *
 paxos_cast_trouble(const List *types, Snapshot since)
 {
-	List *casts = types != NIL ? created_casts(since) : NIL;
+	List *casts = NIL;
 	ListCell *lc;
 
+	foreach (lc, types != NIL ? paxos_scan_created(CastRelationId, since) : NIL)
+		casts = lappend(casts, lfirst_form(lc));
 	if (types != NIL && since != NULL)
 		casts = list_concat(casts, paxos_changed_casts(since));
 	foreach (lc, casts)

@@ -26,9 +26,7 @@
  */
 #include "postgres.h"
 
-#include "access/genam.h"
 #include "access/htup_details.h"
-#include "access/table.h"
 #include "access/transam.h"
 #include "catalog/partition.h"
 #include "catalog/pg_amproc.h"
@@ -50,12 +48,12 @@
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "optimizer/optimizer.h"
-#include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/syscache.h"
 
 #include "base/address_list.h"
+#include "base/catalog_scan.h"
 #include "base/compat.h"
 #include "base/subtransaction.h"
 #include "ddl/bindings/reparse.h"
@@ -79,35 +77,6 @@ bool paxos_code_keeps_calls = false;
 
 static List *checked = NIL; /* their states, in TopTransactionContext */
 static LocalTransactionId checked_in = InvalidLocalTransactionId;
-
-/* Copies of the rows that have these OIDs in the leading columns of an index.  The second may be omitted. */
-static List *
-rows_of(Oid catalog, Oid index, AttrNumber column, Oid first, Oid second)
-{
-	Relation rel = table_open(catalog, AccessShareLock);
-	List *rows = NIL;
-	ScanKeyData key[2];
-	SysScanDesc scan;
-	HeapTuple tuple;
-
-	ScanKeyInit(&key[0], column, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(first));
-	ScanKeyInit(&key[1], (AttrNumber) (column + 1), BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(second));
-	scan = systable_beginscan(rel, index, true, NULL, OidIsValid(second) ? 2 : 1, key);
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
-		rows = lappend(rows, GETSTRUCT(heap_copytuple(tuple)));
-	systable_endscan(scan);
-	table_close(rel, AccessShareLock);
-	return rows;
-}
-
-/* Of Form_pg_depend.  Without an object: on any object of the class. */
-static List *
-dependencies_on(Oid class_id, Oid object_id)
-{
-	return rows_of(DependRelationId, DependReferenceIndexId, Anum_pg_depend_refclassid, class_id,
-				   object_id);
-}
 
 /* ------------------------------------------------------------------
  * What a user needs
@@ -238,7 +207,7 @@ reach_casts(PaxosCodeUser *user, Oid type)
 {
 	ListCell *lc;
 
-	foreach (lc, dependencies_on(TypeRelationId, type))
+	foreach (lc, paxos_dependencies_on(&(ObjectAddress){TypeRelationId, type, 0}))
 	{
 		const FormData_pg_depend *d = lfirst(lc);
 
@@ -361,20 +330,14 @@ paxos_code_of(Oid class_id, Oid object_id, bool installed)
 	List *code = NIL;
 	ListCell *lc;
 
-	foreach (lc, rows_of(DependRelationId, DependDependerIndexId, Anum_pg_depend_classid, class_id,
-						 object_id))
+	foreach (lc, paxos_dependencies_of(&(ObjectAddress){class_id, object_id, 0}))
 	{
 		const FormData_pg_depend *d = lfirst(lc);
 
 		for (int i = 0; i < lengthof(code_classes) && d->objsubid == 0; i++)
 		{
-			ObjectAddress *object;
-
-			if (d->refclassid != code_classes[i] || !is_code(d, installed))
-				continue;
-			object = palloc(sizeof(ObjectAddress));
-			ObjectAddressSet(*object, d->refclassid, d->refobjid);
-			code = lappend(code, object);
+			if (d->refclassid == code_classes[i] && is_code(d, installed))
+				code = paxos_append_address(code, d->refclassid, d->refobjid);
 		}
 	}
 	return code;
@@ -548,8 +511,7 @@ paxos_code_exact(const PaxosCodeUser *user)
 static List *
 indexes_of(Oid relid)
 {
-	return rows_of(IndexRelationId, IndexIndrelidIndexId, Anum_pg_index_indrelid, relid,
-				   InvalidOid);
+	return paxos_scan_oid(IndexRelationId, IndexIndrelidIndexId, Anum_pg_index_indrelid, relid);
 }
 
 List *
@@ -562,12 +524,12 @@ paxos_code_users_of(Oid relid)
 		return NIL;
 	users = add_user(users, RelationRelationId, relid, relid);
 	foreach (lc, indexes_of(relid))
-		users =
-			add_user(users, RelationRelationId, ((Form_pg_index) lfirst(lc))->indexrelid, relid);
-	foreach (lc, rows_of(StatisticExtRelationId, StatisticExtRelidIndexId,
-						 Anum_pg_statistic_ext_stxrelid, relid, InvalidOid))
-		users = add_user(users, StatisticExtRelationId, ((Form_pg_statistic_ext) lfirst(lc))->oid,
+		users = add_user(users, RelationRelationId, ((Form_pg_index) lfirst_form(lc))->indexrelid,
 						 relid);
+	foreach (lc, paxos_scan_oid(StatisticExtRelationId, StatisticExtRelidIndexId,
+								Anum_pg_statistic_ext_stxrelid, relid))
+		users = add_user(users, StatisticExtRelationId,
+						 ((Form_pg_statistic_ext) lfirst_form(lc))->oid, relid);
 	return users;
 }
 
@@ -577,10 +539,10 @@ paxos_code_generated_columns(Oid relid)
 	List *users = NIL;
 	ListCell *lc;
 
-	foreach (lc, rows_of(AttrDefaultRelationId, AttrDefaultIndexId, Anum_pg_attrdef_adrelid, relid,
-						 InvalidOid))
+	foreach (lc, paxos_scan_oid(AttrDefaultRelationId, AttrDefaultIndexId, Anum_pg_attrdef_adrelid,
+								relid))
 	{
-		const FormData_pg_attrdef *def = lfirst(lc);
+		const FormData_pg_attrdef *def = lfirst_form(lc);
 
 		if (get_attgenerated(relid, def->adnum) != '\0')
 			users = add_user(users, AttrDefaultRelationId, def->oid, InvalidOid);
@@ -624,16 +586,12 @@ table_of(const FormData_pg_depend *d)
 static List *
 tables_with_statistics(void)
 {
-	Relation rel = table_open(StatisticExtRelationId, AccessShareLock);
-	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
 	List *tables = NIL;
-	HeapTuple tuple;
+	ListCell *lc;
 
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	foreach (lc, paxos_scan_all(StatisticExtRelationId, NULL))
 		tables =
-			list_append_unique_oid(tables, ((Form_pg_statistic_ext) GETSTRUCT(tuple))->stxrelid);
-	systable_endscan(scan);
-	table_close(rel, AccessShareLock);
+			list_append_unique_oid(tables, ((Form_pg_statistic_ext) lfirst_form(lc))->stxrelid);
 	return tables;
 }
 
@@ -649,9 +607,9 @@ paxos_code_users(void)
 
 	for (int i = 0; i < lengthof(code_classes); i++)
 	{
-		foreach (lc, dependencies_on(code_classes[i], InvalidOid))
+		foreach (lc, paxos_scan_dependencies_on(code_classes[i], InvalidOid, NULL))
 		{
-			const FormData_pg_depend *d = lfirst(lc);
+			const FormData_pg_depend *d = lfirst_form(lc);
 
 			if (is_range(d))
 				ranges = list_append_unique_oid(ranges, d->objid);
@@ -687,7 +645,7 @@ paxos_rows_need_code(Oid relid, bool installed)
 	ListCell *lc;
 
 	foreach (lc, indexes_of(relid))
-		relations = lappend_oid(relations, ((Form_pg_index) lfirst(lc))->indexrelid);
+		relations = lappend_oid(relations, ((Form_pg_index) lfirst_form(lc))->indexrelid);
 	foreach (lc, relations)
 	{
 		if (paxos_code_of(RelationRelationId, lfirst_oid(lc), installed) != NIL)
@@ -718,29 +676,23 @@ static bool has_user(Oid class_id, Oid object_id, bool tables_only);
 static bool
 substitute_has_user(const List *operators, bool tables_only)
 {
-	Relation rel = table_open(OperatorRelationId, AccessShareLock);
-	bool found = false;
-	ScanKeyData key;
-	SysScanDesc scan;
-	HeapTuple tuple;
+	ListCell *lo;
+	ListCell *lc;
 
-	ScanKeyInit(&key, Anum_pg_operator_oid, BTGreaterEqualStrategyNumber, F_OIDGE,
-				ObjectIdGetDatum(FirstNormalObjectId));
-	scan = systable_beginscan(rel, OperatorOidIndexId, true, NULL, 1, &key);
-	while (!found && HeapTupleIsValid(tuple = systable_getnext(scan)))
+	foreach (lo, paxos_scan_created(OperatorRelationId, NULL))
 	{
-		const FormData_pg_operator *other = (Form_pg_operator) GETSTRUCT(tuple);
-		ListCell *lc;
+		const FormData_pg_operator *other = lfirst_form(lo);
 
 		if ((!OidIsValid(other->oprnegate) && !OidIsValid(other->oprcom)) ||
 			!has_user(OperatorRelationId, other->oid, tables_only))
 			continue;
 		foreach (lc, paxos_operator_substitutes(other->oid))
-			found = found || list_member_oid(operators, lfirst_oid(lc));
+		{
+			if (list_member_oid(operators, lfirst_oid(lc)))
+				return true;
+		}
 	}
-	systable_endscan(scan);
-	table_close(rel, AccessShareLock);
-	return found;
+	return false;
 }
 
 static bool
@@ -749,7 +701,7 @@ has_user(Oid class_id, Oid object_id, bool tables_only)
 	List *operators = NIL;
 	ListCell *lc;
 
-	foreach (lc, dependencies_on(class_id, object_id))
+	foreach (lc, paxos_dependencies_on(&(ObjectAddress){class_id, object_id, 0}))
 	{
 		const FormData_pg_depend *d = lfirst(lc);
 
@@ -776,7 +728,7 @@ is_in_class_or_range(Oid class_id, Oid object_id)
 {
 	ListCell *lc;
 
-	foreach (lc, dependencies_on(class_id, object_id))
+	foreach (lc, paxos_dependencies_on(&(ObjectAddress){class_id, object_id, 0}))
 	{
 		const FormData_pg_depend *d = lfirst(lc);
 

@@ -9,19 +9,15 @@
  */
 #include "postgres.h"
 
-#include "access/htup_details.h"
-#include "access/stratnum.h"
-#include "access/table.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
-#include "catalog/pg_authid.h"
 #include "catalog/pg_largeobject.h"
 #include "catalog/pg_shdepend.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
-#include "utils/fmgroids.h"
 
+#include "base/catalog_scan.h"
 #include "base/compat.h"
 #include "base/require.h"
 #include "base/stand_aside.h"
@@ -70,26 +66,15 @@ paxos_alters_replicated_large_objects(Node *stmt)
 static List *
 add_objects_of_role(List *objects, Oid role, SharedDependencyType kind)
 {
-	Relation rel = table_open(SharedDependRelationId, AccessShareLock);
-	ScanKeyData key[2];
-	SysScanDesc scan;
-	HeapTuple tuple;
+	ListCell *lc;
 
-	ScanKeyInit(&key[0], Anum_pg_shdepend_refclassid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(AuthIdRelationId));
-	ScanKeyInit(&key[1], Anum_pg_shdepend_refobjid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(role));
-	scan = systable_beginscan(rel, SharedDependReferenceIndexId, true, NULL, lengthof(key), key);
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	foreach (lc, paxos_scan_role_dependents(role, (char) kind))
 	{
-		Form_pg_shdepend d = (Form_pg_shdepend) GETSTRUCT(tuple);
+		const FormData_pg_shdepend *d = lfirst(lc);
 
-		if (d->dbid == MyDatabaseId && d->classid == LargeObjectRelationId &&
-			d->deptype == (char) kind)
+		if (d->classid == LargeObjectRelationId)
 			objects = lappend_oid(objects, d->objid);
 	}
-	systable_endscan(scan);
-	table_close(rel, AccessShareLock);
 	return objects;
 }
 

@@ -21,9 +21,7 @@
  */
 #include "postgres.h"
 
-#include "access/genam.h"
 #include "access/htup_details.h"
-#include "access/table.h"
 #include "access/xact.h"
 #include "catalog/pg_auth_members.h"
 #include "catalog/pg_authid.h"
@@ -37,6 +35,7 @@
 #include "utils/guc_tables.h"
 #include "utils/snapmgr.h"
 
+#include "base/catalog_scan.h"
 #include "base/compat.h"
 #include "base/settings.h"
 #include "ddl/catalog/object_name.h"
@@ -918,20 +917,16 @@ paxos_needs_uncommitted_role(const char *sql, const char *owner)
 static List *
 roles_to_replicate(Snapshot snapshot)
 {
-	Relation rel = table_open(AuthIdRelationId, AccessShareLock);
-	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, snapshot, 0, NULL);
 	List *roles = NIL;
-	HeapTuple tuple;
+	ListCell *lc;
 
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	foreach (lc, paxos_scan_all(AuthIdRelationId, snapshot))
 	{
-		Oid role = ((Form_pg_authid) GETSTRUCT(tuple))->oid;
+		Oid role = ((Form_pg_authid) lfirst_form(lc))->oid;
 
 		if (!paxos_role_is_reserved(role))
 			roles = lappend_oid(roles, role);
 	}
-	systable_endscan(scan);
-	table_close(rel, AccessShareLock);
 	return roles;
 }
 

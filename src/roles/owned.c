@@ -18,7 +18,6 @@
 #include "access/table.h"
 #include "catalog/dependency.h"
 #include "catalog/objectaddress.h"
-#include "catalog/pg_authid.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_default_acl.h"
 #include "catalog/pg_extension.h"
@@ -48,6 +47,7 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "base/catalog_scan.h"
 #include "base/own_objects.h"
 #include "base/settings.h"
 #include "ddl/catalog/object.h"
@@ -145,27 +145,18 @@ dependents_of(Oid role, SharedDependencyType kind)
 {
 	Relation rel = table_open(SharedDependRelationId, AccessShareLock);
 	List *found = NIL;
-	ScanKeyData key[2];
-	SysScanDesc scan;
-	HeapTuple tuple;
+	ListCell *lc;
 
-	ScanKeyInit(&key[0], Anum_pg_shdepend_refclassid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(AuthIdRelationId));
-	ScanKeyInit(&key[1], Anum_pg_shdepend_refobjid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(role));
-	scan = systable_beginscan(rel, SharedDependReferenceIndexId, true, NULL, 2, key);
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	foreach (lc, paxos_scan_role_dependents(role, (char) kind))
 	{
-		Form_pg_shdepend d = (Form_pg_shdepend) GETSTRUCT(heap_copytuple(tuple));
+		Form_pg_shdepend d = lfirst(lc);
 
-		if (d->dbid != MyDatabaseId || d->deptype != (char) kind || !is_replicated(d) ||
-			!lock_dependent(rel, d))
+		if (!is_replicated(d) || !lock_dependent(rel, d))
 			continue;
 
 		/* A new owner needs the CREATE privilege on the schema, so that comes first. */
 		found = d->classid == NamespaceRelationId ? lcons(d, found) : lappend(found, d);
 	}
-	systable_endscan(scan);
 	table_close(rel, AccessShareLock);
 	return found;
 }

@@ -14,9 +14,6 @@
  */
 #include "postgres.h"
 
-#include "access/genam.h"
-#include "access/htup_details.h"
-#include "access/table.h"
 #include "access/xact.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_sequence.h"
@@ -33,6 +30,7 @@
 #include "acceptor/caller.h"
 #include "acceptor/configuration.h"
 #include "acceptor/node.h"
+#include "base/catalog_scan.h"
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/flag.h"
@@ -308,21 +306,16 @@ paxos_sequence_set_mode(Oid relid, bool ordered)
 void
 paxos_sequences_set_mode(bool ordered)
 {
-	Relation rel = table_open(SequenceRelationId, AccessShareLock);
-	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
 	List *relids = NIL;
-	HeapTuple tuple;
 	ListCell *lc;
 
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	foreach (lc, paxos_scan_all(SequenceRelationId, NULL))
 	{
-		Oid relid = ((Form_pg_sequence) GETSTRUCT(tuple))->seqrelid;
+		Oid relid = ((Form_pg_sequence) lfirst_form(lc))->seqrelid;
 
 		if (is_replicated(relid) && paxos_is_ordered(relid) != ordered)
 			relids = lappend_oid(relids, relid);
 	}
-	systable_endscan(scan);
-	table_close(rel, AccessShareLock);
 	if (ordered && relids != NIL && !all_members_answer(WARNING))
 		return;
 	foreach (lc, relids)

@@ -19,9 +19,7 @@
 #include "postgres.h"
 
 #include "access/htup_details.h"
-#include "access/table.h"
 #include "access/xact.h"
-#include "catalog/indexing.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_proc.h"
@@ -38,6 +36,7 @@
 #include "utils/syscache.h"
 #include "utils/varlena.h"
 
+#include "base/catalog_scan.h"
 #include "base/error.h"
 #include "ddl/apply/placeholder.h"
 #include "ddl/apply/target_schema.h"
@@ -201,14 +200,9 @@ paxos_copies_trigger_function(const Node *stmt)
 static void
 set_name(Oid function, const char *name)
 {
-	Relation catalog = table_open(ProcedureRelationId, RowExclusiveLock);
-	HeapTuple row = SearchSysCacheCopy1(PROCOID, ObjectIdGetDatum(function));
-
-	if (row == NULL)
+	if (!paxos_object_set(ProcedureRelationId, function, Anum_pg_proc_proname,
+						  DirectFunctionCall1(namein, CStringGetDatum(name)), true))
 		paxos_object_is_gone();
-	namestrcpy(&((Form_pg_proc) GETSTRUCT(row))->proname, name);
-	CatalogTupleUpdate(catalog, &row->t_self, row);
-	table_close(catalog, RowExclusiveLock);
 	CommandCounterIncrement();
 }
 

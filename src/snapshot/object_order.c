@@ -13,10 +13,7 @@
  */
 #include "postgres.h"
 
-#include "access/genam.h"
-#include "access/htup_details.h"
 #include "access/relation.h"
-#include "access/table.h"
 #include "catalog/dependency.h"
 #include "catalog/pg_attrdef.h"
 #include "catalog/pg_cast.h"
@@ -32,11 +29,11 @@
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "rewrite/rewriteHandler.h"
-#include "utils/fmgroids.h"
 #include "utils/hsearch.h"
 #include "utils/lsyscache.h"
 
 #include "base/address_list.h"
+#include "base/catalog_scan.h"
 #include "base/error.h"
 #include "ddl/bindings/reparse.h"
 #include "ddl/bindings/resolution.h"
@@ -92,35 +89,24 @@ needs_itself(const ObjectAddress *object)
 		object->classId == TypeRelationId && get_typtype(object->objectId) == TYPTYPE_DOMAIN;
 	bool found = is_view && view_names_itself(object->objectId);
 	List *parts;
-	Relation depend;
+	ListCell *lp;
 	ListCell *lc;
 
 	if (!is_view && !is_domain && object->classId != ProcedureRelationId)
 		return false;
 	parts = paxos_object_parts(object);
-	depend = table_open(DependRelationId, AccessShareLock);
-	foreach (lc, parts)
+	foreach (lp, parts)
 	{
-		const ObjectAddress *part = lfirst(lc);
-		ScanKeyData key[2];
-		SysScanDesc scan;
-		HeapTuple tuple;
+		const ObjectAddress *part = lfirst(lp);
 
-		ScanKeyInit(&key[0], Anum_pg_depend_classid, BTEqualStrategyNumber, F_OIDEQ,
-					ObjectIdGetDatum(part->classId));
-		ScanKeyInit(&key[1], Anum_pg_depend_objid, BTEqualStrategyNumber, F_OIDEQ,
-					ObjectIdGetDatum(part->objectId));
-		scan = systable_beginscan(depend, DependDependerIndexId, true, NULL, 2, key);
-		while (!found && HeapTupleIsValid(tuple = systable_getnext(scan)))
+		foreach (lc, paxos_scan_dependencies_of(part->classId, part->objectId))
 		{
-			Form_pg_depend d = (Form_pg_depend) GETSTRUCT(tuple);
+			const FormData_pg_depend *d = lfirst_form(lc);
 
-			found = d->deptype == DEPENDENCY_NORMAL && d->refclassid != RelationRelationId &&
-					paxos_has_address(parts, d->refclassid, d->refobjid);
+			found |= d->deptype == DEPENDENCY_NORMAL && d->refclassid != RelationRelationId &&
+					 paxos_has_address(parts, d->refclassid, d->refobjid);
 		}
-		systable_endscan(scan);
 	}
-	table_close(depend, AccessShareLock);
 	return found;
 }
 

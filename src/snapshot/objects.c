@@ -21,10 +21,8 @@
 #include "postgres.h"
 
 #include "access/htup_details.h"
-#include "access/table.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
-#include "catalog/indexing.h"
 #include "catalog/namespace.h"
 #include "catalog/objectaccess.h"
 #include "catalog/pg_attrdef.h"
@@ -53,6 +51,7 @@
 #include "utils/rel.h"
 #include "utils/syscache.h"
 
+#include "base/catalog_scan.h"
 #include "base/error.h"
 #include "base/settings.h"
 #include "command/command.h"
@@ -440,19 +439,9 @@ forget_rest(const ObjectAddress *object)
 static void
 give_to_former_superuser(const ObjectAddress *object, Oid owner)
 {
-	Relation catalog = table_open(object->classId, RowExclusiveLock);
-	HeapTuple tuple = get_catalog_object_by_oid(catalog, get_object_attnum_oid(object->classId),
-												object->objectId);
-	int column = get_object_attnum_owner(object->classId);
-	Datum value = ObjectIdGetDatum(owner);
-	bool isnull = false;
-
-	if (!HeapTupleIsValid(tuple))
+	if (!paxos_object_set(object->classId, object->objectId,
+						  get_object_attnum_owner(object->classId), ObjectIdGetDatum(owner), true))
 		paxos_object_is_gone();
-	CatalogTupleUpdate(
-		catalog, &tuple->t_self,
-		heap_modify_tuple_by_cols(tuple, RelationGetDescr(catalog), 1, &column, &value, &isnull));
-	table_close(catalog, RowExclusiveLock);
 	changeDependencyOnOwner(object->classId, object->objectId, owner);
 	InvokeObjectPostAlterHook(object->classId, object->objectId, 0);
 	CommandCounterIncrement();
@@ -623,20 +612,11 @@ static void
 create_default_conversion(const CreateConversionStmt *stmt, const char *sql)
 {
 	CreateConversionStmt plain = *stmt;
-	Relation catalog;
-	HeapTuple tuple;
 
 	plain.def = false;
 	paxos_ddl_run_statement((Node *) &plain, sql);
-	tuple = SearchSysCacheCopy1(CONVOID,
-								ObjectIdGetDatum(get_conversion_oid(stmt->conversion_name, false)));
-	if (!HeapTupleIsValid(tuple))
-		elog(ERROR, "cache lookup failed for conversion %s",
-			 NameListToString(stmt->conversion_name));
-	((Form_pg_conversion) GETSTRUCT(tuple))->condefault = true;
-	catalog = table_open(ConversionRelationId, RowExclusiveLock);
-	CatalogTupleUpdate(catalog, &tuple->t_self, tuple);
-	table_close(catalog, RowExclusiveLock);
+	(void) paxos_object_set(ConversionRelationId, get_conversion_oid(stmt->conversion_name, false),
+							Anum_pg_conversion_condefault, BoolGetDatum(true), false);
 	CommandCounterIncrement();
 }
 

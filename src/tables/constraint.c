@@ -9,17 +9,17 @@
  */
 #include "postgres.h"
 
-#include "access/genam.h"
 #include "access/htup_details.h"
 #include "access/table.h"
 #include "catalog/objectaddress.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_depend.h"
-#include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
+#include "base/catalog_scan.h"
+#include "ddl/catalog/cascade.h"
 #include "tables/constraint.h"
 
 static int
@@ -40,22 +40,15 @@ has_type(HeapTuple constraint, const char *types)
 List *
 paxos_constraints_of(Oid relid, const char *types)
 {
-	Relation catalog = table_open(ConstraintRelationId, AccessShareLock);
-	ScanKeyData key;
-	SysScanDesc scan;
-	HeapTuple tuple;
 	List *found = NIL;
+	ListCell *lc;
 
-	ScanKeyInit(&key, Anum_pg_constraint_conrelid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(relid));
-	scan = systable_beginscan(catalog, ConstraintRelidTypidNameIndexId, true, NULL, 1, &key);
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	foreach (lc, paxos_scan_oid(ConstraintRelationId, ConstraintRelidTypidNameIndexId,
+								Anum_pg_constraint_conrelid, relid))
 	{
-		if (has_type(tuple, types))
-			found = lappend(found, heap_copytuple(tuple));
+		if (has_type(lfirst(lc), types))
+			found = lappend(found, lfirst(lc));
 	}
-	systable_endscan(scan);
-	table_close(catalog, AccessShareLock);
 	list_sort(found, compare_age);
 	return found;
 }
@@ -64,24 +57,16 @@ paxos_constraints_of(Oid relid, const char *types)
 static List *
 dependent_constraints(Oid relid)
 {
-	Relation depend = table_open(DependRelationId, AccessShareLock);
-	ScanKeyData key[2];
-	SysScanDesc scan;
-	HeapTuple tuple;
 	List *oids = NIL;
+	ListCell *lc;
 
-	ScanKeyInit(&key[0], Anum_pg_depend_refclassid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(RelationRelationId));
-	ScanKeyInit(&key[1], Anum_pg_depend_refobjid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(relid));
-	scan = systable_beginscan(depend, DependReferenceIndexId, true, NULL, 2, key);
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	foreach (lc, paxos_dependencies_on(&(ObjectAddress){RelationRelationId, relid, 0}))
 	{
-		if (((Form_pg_depend) GETSTRUCT(tuple))->classid == ConstraintRelationId)
-			oids = lappend_oid(oids, ((Form_pg_depend) GETSTRUCT(tuple))->objid);
+		const FormData_pg_depend *d = lfirst(lc);
+
+		if (d->classid == ConstraintRelationId)
+			oids = lappend_oid(oids, d->objid);
 	}
-	systable_endscan(scan);
-	table_close(depend, AccessShareLock);
 	list_sort(oids, list_oid_cmp);
 	list_deduplicate_oid(oids);
 	return oids;

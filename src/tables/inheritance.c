@@ -6,17 +6,15 @@
  */
 #include "postgres.h"
 
-#include "access/genam.h"
 #include "access/htup_details.h"
-#include "access/table.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_inherits.h"
 #include "utils/array.h"
-#include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
+#include "base/catalog_scan.h"
 #include "sequences/catalog.h"
 #include "tables/constraint.h"
 #include "tables/inheritance.h"
@@ -28,19 +26,12 @@
 List *
 paxos_parents(Oid relid)
 {
-	Relation catalog = table_open(InheritsRelationId, AccessShareLock);
 	List *parents = NIL;
-	ScanKeyData key;
-	SysScanDesc scan;
-	HeapTuple tuple;
+	ListCell *lc;
 
-	ScanKeyInit(&key, Anum_pg_inherits_inhrelid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(relid));
-	scan = systable_beginscan(catalog, InheritsRelidSeqnoIndexId, true, NULL, 1, &key);
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
-		parents = lappend_oid(parents, ((Form_pg_inherits) GETSTRUCT(tuple))->inhparent);
-	systable_endscan(scan);
-	table_close(catalog, AccessShareLock);
+	foreach (lc, paxos_scan_oid(InheritsRelationId, InheritsRelidSeqnoIndexId,
+								Anum_pg_inherits_inhrelid, relid))
+		parents = lappend_oid(parents, ((Form_pg_inherits) lfirst_form(lc))->inhparent);
 	return parents;
 }
 

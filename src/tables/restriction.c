@@ -6,9 +6,7 @@
  */
 #include "postgres.h"
 
-#include "access/genam.h"
 #include "access/htup_details.h"
-#include "access/table.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_index.h"
 #include "catalog/pg_policy.h"
@@ -16,11 +14,11 @@
 #include "commands/trigger.h"
 #include "miscadmin.h"
 #include "utils/array.h"
-#include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/syscache.h"
 
+#include "base/catalog_scan.h"
 #include "base/settings.h"
 #include "gate/index_code.h"
 #include "tables/origin_only.h"
@@ -31,20 +29,10 @@
 Oid
 paxos_policy_table(Oid policy)
 {
-	Relation catalog = table_open(PolicyRelationId, AccessShareLock);
-	Oid table = InvalidOid;
-	ScanKeyData key;
-	SysScanDesc scan;
-	HeapTuple tuple;
+	HeapTuple row = paxos_object_row(PolicyRelationId, policy);
 
-	ScanKeyInit(&key, Anum_pg_policy_oid, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(policy));
-	scan = systable_beginscan(catalog, PolicyOidIndexId, true, NULL, 1, &key);
-	tuple = systable_getnext(scan);
-	if (HeapTupleIsValid(tuple))
-		table = ((Form_pg_policy) GETSTRUCT(tuple))->polrelid;
-	systable_endscan(scan);
-	table_close(catalog, AccessShareLock);
-	return OidIsValid(table) ? paxos_consensus_owner(table) : InvalidOid;
+	return row != NULL ? paxos_consensus_owner(((Form_pg_policy) GETSTRUCT(row))->polrelid)
+					   : InvalidOid;
 }
 
 /* ------------------------------------------------------------------
@@ -237,19 +225,9 @@ paxos_refuse_kept_table(Oid relid)
 Form_pg_trigger
 paxos_trigger_form(Oid trigger)
 {
-	Relation catalog = table_open(TriggerRelationId, AccessShareLock);
-	ScanKeyData key;
-	SysScanDesc scan;
-	HeapTuple tuple;
+	HeapTuple row = paxos_object_row(TriggerRelationId, trigger);
 
-	ScanKeyInit(&key, Anum_pg_trigger_oid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(trigger));
-	scan = systable_beginscan(catalog, TriggerOidIndexId, true, NULL, 1, &key);
-	tuple = systable_getnext(scan);
-	if (!HeapTupleIsValid(tuple))
+	if (row == NULL)
 		elog(ERROR, "trigger %u vanished", trigger);
-	tuple = heap_copytuple(tuple);
-	systable_endscan(scan);
-	table_close(catalog, AccessShareLock);
-	return (Form_pg_trigger) GETSTRUCT(tuple);
+	return (Form_pg_trigger) GETSTRUCT(row);
 }

@@ -19,12 +19,12 @@
 #include "catalog/pg_trigger.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
-#include "utils/fmgroids.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/syscache.h"
 
+#include "base/catalog_scan.h"
 #include "base/error.h"
 #include "base/stand_aside.h"
 #include "base/version.h"
@@ -216,22 +216,12 @@ rank_of(const Choice *choice, Oid index)
 static void
 bind_triggers(Oid key, Oid index)
 {
-	Relation catalog = table_open(TriggerRelationId, RowExclusiveLock);
-	ScanKeyData scan_key;
-	SysScanDesc scan;
-	HeapTuple tuple;
+	ListCell *lc;
 
-	ScanKeyInit(&scan_key, Anum_pg_trigger_tgconstraint, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(key));
-	scan = systable_beginscan(catalog, TriggerConstraintIndexId, true, NULL, 1, &scan_key);
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
-	{
-		tuple = heap_copytuple(tuple);
-		((Form_pg_trigger) GETSTRUCT(tuple))->tgconstrindid = index;
-		CatalogTupleUpdate(catalog, &tuple->t_self, tuple);
-	}
-	systable_endscan(scan);
-	table_close(catalog, RowExclusiveLock);
+	foreach (lc, paxos_scan_oid(TriggerRelationId, TriggerConstraintIndexId,
+								Anum_pg_trigger_tgconstraint, key))
+		(void) paxos_object_set(TriggerRelationId, ((Form_pg_trigger) lfirst_form(lc))->oid,
+								Anum_pg_trigger_tgconstrindid, ObjectIdGetDatum(index), false);
 }
 
 /* Makes the key use an equivalent index.  The keys that are derived from it for partitions follow. */

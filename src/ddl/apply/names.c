@@ -12,7 +12,6 @@
 #include "access/table.h"
 #include "access/transam.h"
 #include "access/xact.h"
-#include "catalog/indexing.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_proc.h"
@@ -29,6 +28,7 @@
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
+#include "base/catalog_scan.h"
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/stand_aside.h"
@@ -259,14 +259,8 @@ paxos_array_type_give_way(const char *name, Oid nsp)
 static void
 set_type_name(Oid type, const char *name)
 {
-	Relation catalog = table_open(TypeRelationId, RowExclusiveLock);
-	HeapTuple tuple = SearchSysCacheCopy1(TYPEOID, ObjectIdGetDatum(type));
-
-	if (!HeapTupleIsValid(tuple))
-		elog(ERROR, "cache lookup failed for type %u", type);
-	namestrcpy(&((Form_pg_type) GETSTRUCT(tuple))->typname, name);
-	CatalogTupleUpdate(catalog, &tuple->t_self, tuple);
-	table_close(catalog, RowExclusiveLock);
+	(void) paxos_object_set(TypeRelationId, type, Anum_pg_type_typname,
+							DirectFunctionCall1(namein, CStringGetDatum(name)), false);
 	CommandCounterIncrement();
 }
 

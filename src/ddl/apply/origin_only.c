@@ -32,6 +32,7 @@
 #include "utils/syscache.h"
 
 #include "apply/execution.h"
+#include "base/catalog_scan.h"
 #include "base/compat.h"
 #include "base/stand_aside.h"
 #include "base/version.h"
@@ -63,14 +64,8 @@ is_older_command(void)
 static void
 set_validated(Oid constraint, bool validated)
 {
-	Relation catalog = table_open(ConstraintRelationId, RowExclusiveLock);
-	HeapTuple tuple = SearchSysCacheCopy1(CONSTROID, ObjectIdGetDatum(constraint));
-
-	if (!HeapTupleIsValid(tuple))
-		elog(ERROR, "cache lookup failed for constraint %u", constraint);
-	((Form_pg_constraint) GETSTRUCT(tuple))->convalidated = validated;
-	CatalogTupleUpdate(catalog, &tuple->t_self, tuple);
-	table_close(catalog, RowExclusiveLock);
+	(void) paxos_object_set(ConstraintRelationId, constraint, Anum_pg_constraint_convalidated,
+							BoolGetDatum(validated), false);
 	CommandCounterIncrement();
 }
 
@@ -355,14 +350,8 @@ domain_of(const CreateDomainStmt *definition)
 static void
 set_not_null(Oid domain, bool not_null)
 {
-	Relation catalog = table_open(TypeRelationId, RowExclusiveLock);
-	HeapTuple tuple = SearchSysCacheCopy1(TYPEOID, ObjectIdGetDatum(domain));
-
-	if (!HeapTupleIsValid(tuple))
-		elog(ERROR, "cache lookup failed for type %u", domain);
-	((Form_pg_type) GETSTRUCT(tuple))->typnotnull = not_null;
-	CatalogTupleUpdate(catalog, &tuple->t_self, tuple);
-	table_close(catalog, RowExclusiveLock);
+	(void) paxos_object_set(TypeRelationId, domain, Anum_pg_type_typnotnull, BoolGetDatum(not_null),
+							false);
 	CommandCounterIncrement();
 }
 

@@ -8,16 +8,13 @@
  */
 #include "postgres.h"
 
-#include "access/htup_details.h"
-#include "access/table.h"
 #include "access/xact.h"
-#include "catalog/indexing.h"
 #include "catalog/objectaccess.h"
 #include "catalog/pg_constraint.h"
 #include "utils/inval.h"
 #include "utils/rel.h"
-#include "utils/syscache.h"
 
+#include "base/catalog_scan.h"
 #include "command/ddl_option.h"
 #include "ddl/apply/statement.h"
 #include "ddl/apply/validate.h"
@@ -26,15 +23,9 @@
 static void
 set_validated(Oid constraint)
 {
-	Relation catalog = table_open(ConstraintRelationId, RowExclusiveLock);
-	HeapTuple tuple = SearchSysCacheCopy1(CONSTROID, ObjectIdGetDatum(constraint));
-
-	if (!HeapTupleIsValid(tuple))
-		elog(ERROR, "cache lookup failed for constraint %u", constraint);
-	((Form_pg_constraint) GETSTRUCT(tuple))->convalidated = true;
-	CatalogTupleUpdate(catalog, &tuple->t_self, tuple);
+	(void) paxos_object_set(ConstraintRelationId, constraint, Anum_pg_constraint_convalidated,
+							BoolGetDatum(true), false);
 	InvokeObjectPostAlterHook(ConstraintRelationId, constraint, 0);
-	table_close(catalog, RowExclusiveLock);
 	CommandCounterIncrement();
 }
 

@@ -28,7 +28,6 @@
  */
 #include "postgres.h"
 
-#include "access/genam.h"
 #include "access/htup_details.h"
 #include "access/table.h"
 #include "access/transam.h"
@@ -54,7 +53,6 @@
 #include "parser/parse_type.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
-#include "utils/fmgroids.h"
 #include "utils/guc.h"
 #include "utils/hsearch.h"
 #include "utils/lsyscache.h"
@@ -63,6 +61,7 @@
 #include "utils/rel.h"
 
 #include "apply/execution.h"
+#include "base/catalog_scan.h"
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/own_objects.h"
@@ -640,32 +639,24 @@ paxos_binding_check_noted(void)
 {
 	List *objects = noted;
 	List *unexpected;
-	Relation depend;
 	ListCell *lc;
+	ListCell *ld;
 
 	if (objects == NIL)
 		return;
 	noted = NIL;
 	unexpected = paxos_binding_unexpected_casts();
-	depend = table_open(DependRelationId, AccessShareLock);
 	foreach (lc, objects)
 	{
 		const ObjectAddress *object = lfirst(lc);
 		Oid id = object->classId == AttrDefaultRelationId
 					 ? GetAttrDefaultOid(object->objectId, (AttrNumber) object->objectSubId)
 					 : object->objectId;
-		ScanKeyData key[2];
-		SysScanDesc scan;
-		HeapTuple tuple;
 
-		ScanKeyInit(&key[0], Anum_pg_depend_classid, BTEqualStrategyNumber, F_OIDEQ,
-					ObjectIdGetDatum(object->classId));
-		ScanKeyInit(&key[1], Anum_pg_depend_objid, BTEqualStrategyNumber, F_OIDEQ,
-					ObjectIdGetDatum(id));
-		scan = systable_beginscan(depend, DependDependerIndexId, true, NULL, 2, key);
-		while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+		foreach (ld, paxos_scan_dependencies_of(object->classId, id))
 		{
-			Form_pg_depend d = (Form_pg_depend) GETSTRUCT(tuple);
+			HeapTuple tuple = lfirst(ld);
+			Form_pg_depend d = lfirst_form(ld);
 			bool is_recorded_now =
 				TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(tuple->t_data));
 
@@ -676,11 +667,9 @@ paxos_binding_check_noted(void)
 			if (is_recorded_now)
 				require_existence(&(ObjectAddress){d->refclassid, d->refobjid, 0});
 		}
-		systable_endscan(scan);
 		if (unexpected != NIL)
 			check_casts((Node *) paxos_stored_trees(&(ObjectAddress){object->classId, id, 0}),
 						unexpected);
 	}
-	table_close(depend, AccessShareLock);
 	list_free_deep(objects);
 }

@@ -16,9 +16,7 @@
  */
 #include "postgres.h"
 
-#include "access/genam.h"
 #include "access/htup_details.h"
-#include "access/table.h"
 #include "access/transam.h"
 #include "access/xact.h"
 #include "catalog/namespace.h"
@@ -43,6 +41,7 @@
 #include "utils/varlena.h"
 
 #include "base/address_list.h"
+#include "base/catalog_scan.h"
 #include "base/command_text.h"
 #include "base/error.h"
 #include "base/settings.h"
@@ -469,26 +468,18 @@ check_extension(Oid extension)
 void
 paxos_loadable_check_extensions(void)
 {
-	Relation catalog = table_open(ExtensionRelationId, AccessShareLock);
-	List *changed = NIL;
-	SysScanDesc scan;
-	HeapTuple row;
 	ListCell *lc;
 
 	CommandCounterIncrement();
-	scan = systable_beginscan(catalog, InvalidOid, false, NULL, 0, NULL);
-	while (HeapTupleIsValid(row = systable_getnext(scan)))
+	foreach (lc, paxos_scan_all(ExtensionRelationId, NULL))
 	{
-		const FormData_pg_extension *form = (Form_pg_extension) GETSTRUCT(row);
+		HeapTuple row = lfirst(lc);
+		const FormData_pg_extension *form = lfirst_form(lc);
 
 		if (TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(row->t_data)) &&
 			strcmp(NameStr(form->extname), PAXOS_EXTENSION) != 0)
-			changed = lappend_oid(changed, form->oid);
+			check_extension(form->oid);
 	}
-	systable_endscan(scan);
-	table_close(catalog, AccessShareLock);
-	foreach (lc, changed)
-		check_extension(lfirst_oid(lc));
 }
 
 static void

@@ -29,9 +29,9 @@
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
-#include "utils/rel.h"
 #include "utils/syscache.h"
 
+#include "base/catalog_scan.h"
 #include "base/compat.h"
 #include "base/text_digest.h"
 #include "ddl/bindings/call.h"
@@ -41,6 +41,7 @@
 #include "ddl/catalog/object.h"
 #include "extensions/apply.h"
 #include "extensions/catalog.h"
+#include "roles/catalog_read.h"
 
 static const char *expected = NULL; /* in TopTransactionContext */
 static LocalTransactionId expected_in = InvalidLocalTransactionId;
@@ -56,42 +57,27 @@ paxos_extension_digest(const char *name, const char *schema, const char *version
 }
 
 static char *
-digest_of_row(Relation catalog, HeapTuple row)
+digest_of_row(HeapTuple row)
 {
 	const FormData_pg_extension *form = (Form_pg_extension) GETSTRUCT(row);
 	const char *schema = get_namespace_name(form->extnamespace);
 	bool isnull;
 	Datum version =
-		heap_getattr(row, Anum_pg_extension_extversion, RelationGetDescr(catalog), &isnull);
+		paxos_catalog_value(ExtensionRelationId, row, Anum_pg_extension_extversion, &isnull);
 
 	return paxos_extension_digest(NameStr(form->extname), schema != NULL ? schema : "",
 								  TextDatumGetCString(version));
 }
 
-static List *
-all_rows(Relation catalog)
-{
-	SysScanDesc scan = systable_beginscan(catalog, InvalidOid, false, NULL, 0, NULL);
-	List *rows = NIL;
-	HeapTuple row;
-
-	while (HeapTupleIsValid(row = systable_getnext(scan)))
-		rows = lappend(rows, heap_copytuple(row));
-	systable_endscan(scan);
-	return rows;
-}
-
 char *
 paxos_extension_digests(void)
 {
-	Relation catalog = table_open(ExtensionRelationId, AccessShareLock);
 	StringInfoData digests;
 	ListCell *lc;
 
 	initStringInfo(&digests);
-	foreach (lc, all_rows(catalog))
-		appendStringInfoString(&digests, digest_of_row(catalog, lfirst(lc)));
-	table_close(catalog, AccessShareLock);
+	foreach (lc, paxos_scan_all(ExtensionRelationId, NULL))
+		appendStringInfoString(&digests, digest_of_row(lfirst(lc)));
 	return digests.data;
 }
 
@@ -110,7 +96,7 @@ is_known(void)
 
 /* The OIDs of the local ones among these rows. */
 static List *
-local_among(Relation catalog, const List *rows)
+local_among(const List *rows)
 {
 	List *local = NIL;
 	ListCell *lc;
@@ -119,8 +105,7 @@ local_among(Relation catalog, const List *rows)
 	{
 		const FormData_pg_extension *form = (Form_pg_extension) GETSTRUCT((HeapTuple) lfirst(lc));
 
-		if (!superuser_arg(form->extowner) &&
-			strstr(expected, digest_of_row(catalog, lfirst(lc))) == NULL)
+		if (!superuser_arg(form->extowner) && strstr(expected, digest_of_row(lfirst(lc))) == NULL)
 			local = lappend_oid(local, form->oid);
 	}
 	return local;
@@ -129,15 +114,7 @@ local_among(Relation catalog, const List *rows)
 static List *
 local_extensions(void)
 {
-	Relation catalog;
-	List *local;
-
-	if (!is_known())
-		return NIL;
-	catalog = table_open(ExtensionRelationId, AccessShareLock);
-	local = local_among(catalog, all_rows(catalog));
-	table_close(catalog, AccessShareLock);
-	return local;
+	return is_known() ? local_among(paxos_scan_all(ExtensionRelationId, NULL)) : NIL;
 }
 
 bool
@@ -158,8 +135,7 @@ paxos_local_extension_changed(Snapshot since)
 	catalog = table_open(ExtensionRelationId, AccessShareLock);
 	ScanKeyInit(&key, Anum_pg_extension_oid, BTGreaterEqualStrategyNumber, F_OIDGE,
 				ObjectIdGetDatum(FirstNormalObjectId));
-	changed = local_among(catalog,
-						  paxos_changed_rows(catalog, ExtensionOidIndexId, 1, &key, since)) != NIL;
+	changed = local_among(paxos_changed_rows(catalog, ExtensionOidIndexId, 1, &key, since)) != NIL;
 	table_close(catalog, AccessShareLock);
 	return changed;
 }

@@ -14,8 +14,8 @@
 #include "access/genam.h"
 #include "access/htup_details.h"
 #include "access/sysattr.h"
-#include "access/table.h"
 #include "access/transam.h"
+#include "base/catalog_scan.h"
 #include "base/pattern.h"
 #include "catalog/catalog.h"
 #include "catalog/pg_aggregate.h"
@@ -1000,10 +1000,8 @@ refuse_names(Node *node, void *context)
 Form_pg_cast
 paxos_cast_form(Oid cast)
 {
-	Relation rel = table_open(CastRelationId, AccessShareLock);
-	HeapTuple tuple = get_catalog_object_by_oid(rel, Anum_pg_cast_oid, cast);
+	HeapTuple tuple = paxos_object_row(CastRelationId, cast);
 
-	table_close(rel, AccessShareLock);
 	if (tuple == NULL)
 		paxos_object_is_gone();
 	return (Form_pg_cast) GETSTRUCT(tuple);

@@ -22,7 +22,6 @@
 
 #include "access/genam.h"
 #include "access/htup_details.h"
-#include "access/table.h"
 #include "access/transam.h"
 #include "catalog/dependency.h"
 #include "catalog/namespace.h"
@@ -41,7 +40,6 @@
 #include "commands/extension.h"
 #include "parser/scanner.h"
 #include "utils/catcache.h"
-#include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/regproc.h"
 #include "utils/syscache.h"
@@ -265,7 +263,6 @@ reach(List *reached, ObjectAddresses *known, Oid class_id, Oid object_id)
 static List *
 reachable_from(const PaxosDdlOp *op, ObjectAddresses *known)
 {
-	Relation depend = table_open(DependRelationId, AccessShareLock);
 	List *reached = NIL;
 
 	for (int i = 0; i < op->n_tables; i++)
@@ -281,9 +278,6 @@ reachable_from(const PaxosDdlOp *op, ObjectAddresses *known)
 	for (int i = 0; i < list_length(reached); i++)
 	{
 		const ObjectAddress *object = list_nth(reached, i);
-		ScanKeyData key[2];
-		SysScanDesc scan;
-		HeapTuple tuple;
 		ListCell *lc;
 
 		if (object->classId == TypeRelationId)
@@ -291,20 +285,13 @@ reachable_from(const PaxosDdlOp *op, ObjectAddresses *known)
 		foreach (lc, paxos_domain_constraints(object))
 			reached = reach(reached, known, ConstraintRelationId,
 							((ObjectAddress *) lfirst(lc))->objectId);
-		ScanKeyInit(&key[0], Anum_pg_depend_classid, BTEqualStrategyNumber, F_OIDEQ,
-					ObjectIdGetDatum(object->classId));
-		ScanKeyInit(&key[1], Anum_pg_depend_objid, BTEqualStrategyNumber, F_OIDEQ,
-					ObjectIdGetDatum(object->objectId));
-		scan = systable_beginscan(depend, DependDependerIndexId, true, NULL, 2, key);
-		while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+		foreach (lc, paxos_dependencies_of(object))
 		{
-			Form_pg_depend d = (Form_pg_depend) GETSTRUCT(tuple);
+			const FormData_pg_depend *d = lfirst(lc);
 
 			reached = reach(reached, known, d->refclassid, d->refobjid);
 		}
-		systable_endscan(scan);
 	}
-	table_close(depend, AccessShareLock);
 	return reached;
 }
 

@@ -10,16 +10,14 @@
  */
 #include "postgres.h"
 
-#include "access/genam.h"
 #include "access/htup_details.h"
-#include "access/table.h"
 #include "access/xact.h"
 #include "catalog/pg_depend.h"
 #include "catalog/pg_trigger.h"
 #include "miscadmin.h"
-#include "utils/fmgroids.h"
 #include "utils/snapmgr.h"
 
+#include "base/catalog_scan.h"
 #include "command/ddl_option.h"
 #include "ddl/bindings/binding.h"
 #include "ddl/bindings/resolution.h"
@@ -98,19 +96,12 @@ is_cloned_trigger(const ObjectAddress *caller)
 static void
 require_unused(const ObjectAddress *overload, CommandId since)
 {
-	Relation depend = table_open(DependRelationId, AccessShareLock);
-	ScanKeyData key[2];
-	SysScanDesc scan;
-	HeapTuple row;
+	ListCell *lc;
 
-	ScanKeyInit(&key[0], Anum_pg_depend_refclassid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(overload->classId));
-	ScanKeyInit(&key[1], Anum_pg_depend_refobjid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(overload->objectId));
-	scan = systable_beginscan(depend, DependReferenceIndexId, true, SnapshotSelf, 2, key);
-	while (HeapTupleIsValid(row = systable_getnext(scan)))
+	foreach (lc, paxos_scan_dependencies_on(overload->classId, overload->objectId, SnapshotSelf))
 	{
-		const FormData_pg_depend *d = (Form_pg_depend) GETSTRUCT(row);
+		HeapTuple row = lfirst(lc);
+		const FormData_pg_depend *d = lfirst_form(lc);
 		ObjectAddress caller = {d->classid, d->objid, d->objsubid};
 
 		if (TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(row->t_data)) &&
@@ -122,8 +113,6 @@ require_unused(const ObjectAddress *overload, CommandId since)
 					 errdetail("Every node parses that definition again."),
 					 errhint("Drop or rename the former.")));
 	}
-	systable_endscan(scan);
-	table_close(depend, AccessShareLock);
 }
 
 void
