@@ -26,3 +26,16 @@ paxos_parse_command_text(const char *sql)
 	AtEOXact_GUC(true, nest_level);
 	return statements;
 }
+
+DefElem *
+paxos_find_option(const List *options, const char *name)
+{
+	ListCell *lc;
+
+	foreach (lc, options)
+	{
+		if (strcmp(lfirst_node(DefElem, lc)->defname, name) == 0)
+			return lfirst(lc);
+	}
+	return NULL;
+}

@@ -5,9 +5,12 @@
 #ifndef PAXOS_BASE_COMMAND_TEXT_H
 #define PAXOS_BASE_COMMAND_TEXT_H
 
-#include "nodes/pg_list.h"
+#include "nodes/parsenodes.h"
 
 /* Returns a list of RawStmt. */
 extern List *paxos_parse_command_text(const char *sql);
+
+/* The first DefElem of that name, or NULL. */
+extern DefElem *paxos_find_option(const List *options, const char *name);
 
 #endif /* PAXOS_BASE_COMMAND_TEXT_H */

@@ -311,7 +311,7 @@ at_transaction_end(XactEvent event, void *arg)
 }
 
 void
-paxos_becoming_ships(Oid relid, uint64 set)
+paxos_becoming_ships(uint64 set)
 {
 	static bool watching = false;
 

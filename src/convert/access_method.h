@@ -17,7 +17,7 @@
  * ships it is alive (until it says _shipped(), fails or goes).
  */
 extern void paxos_becoming_begin(Oid relid, uint64 set, bool made);
-extern void paxos_becoming_ships(Oid relid, uint64 set);
+extern void paxos_becoming_ships(uint64 set);
 extern void paxos_becoming_shipped(Oid relid);
 
 /* ---- learner ---- */

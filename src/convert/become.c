@@ -679,7 +679,7 @@ ship(Becoming *b, px_usec deadline)
 	ErrorData *error;
 
 	next_transaction();
-	paxos_becoming_ships(b->relid, b->set);
+	paxos_becoming_ships(b->set);
 	PushActiveSnapshot(GetTransactionSnapshot());
 	error = caught(b, send_rows);
 	if (error != NULL)

@@ -39,6 +39,7 @@
 #include "base/compat.h"
 #include "base/error.h"
 #include "convert/converted_code.h"
+#include "ddl/bindings/simplified.h"
 #include "ddl/catalog/cascade.h"
 #include "ddl/catalog/stored_tree.h"
 #include "ddl/trial/trial.h"
@@ -71,20 +72,13 @@ calls_users_code(Oid relid)
 	return false;
 }
 
-static bool
-converts_to_domain(Node *node, void *context)
-{
-	return node != NULL &&
-		   (IsA(node, CoerceToDomain) || expression_tree_walker(node, converts_to_domain, context));
-}
-
 /* For an index or a partitioned table, and the types of its plain keys. */
 static bool
 may_be_outdated(Oid relid, const List *types)
 {
 	Node *expressions = (Node *) paxos_stored_trees(&(ObjectAddress){RelationRelationId, relid, 0});
 	bool may = calls_users_code(relid) || paxos_expression_has_rows(expressions) ||
-			   converts_to_domain(expressions, NULL) || paxos_settings_used(expressions) != 0;
+			   paxos_casts_to_domain(expressions, NULL) || paxos_settings_used(expressions) != 0;
 
 	for (int i = 0; !may && i < list_length(types); i++)
 		may = paxos_type_holds_rows(list_nth_oid(types, i));

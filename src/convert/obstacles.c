@@ -45,6 +45,7 @@
 #include "base/command_text.h"
 #include "base/compat.h"
 #include "base/error.h"
+#include "base/flag.h"
 #include "base/stand_aside.h"
 #include "base/subtransaction.h"
 #include "base/worker_settings.h"
@@ -954,16 +955,7 @@ search_this_node(const PaxosConversion *conversion, void (*report)(void), bool i
 						errhint("Restore a dump into a new replicated database.")));
 	search->is_partial = is_partial;
 	search->rows = RegisterSnapshot(GetLatestSnapshot());
-	paxos_ddl_asks_members = false;
-	PG_TRY();
-	{
-		search_in_trial(search, conversion, report);
-	}
-	PG_FINALLY();
-	{
-		paxos_ddl_asks_members = true;
-	}
-	PG_END_TRY();
+	PAXOS_WITH_FLAG(paxos_ddl_asks_members, false, search_in_trial(search, conversion, report));
 	UnregisterSnapshot(search->rows);
 	return search;
 }

@@ -17,16 +17,20 @@
 #include "executor/spi.h"
 #include "fmgr.h"
 #include "miscadmin.h"
+#include "storage/latch.h"
+#include "storage/proc.h"
+#include "storage/procarray.h"
 #include "utils/guc.h"
 #include "utils/inval.h"
 
+#include "acceptor/caller.h"
+#include "base/compat.h"
 #include "base/own_objects.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "command/result.h"
 #include "convert/conversion_lock.h"
 #include "convert/convert.h"
-#include "convert/open_transactions.h"
 #include "ddl/deparse/query.h"
 #include "ddl/origin/members.h"
 #include "ddl/origin/propagate.h"
@@ -37,6 +41,9 @@
 #include "roles/origin.h"
 #include "sequences/mode.h"
 
+#define PAUSE_MS 10
+
+PG_FUNCTION_INFO_V1(paxos_sql_await_transactions);
 PG_FUNCTION_INFO_V1(paxos_replicate_database);
 PG_FUNCTION_INFO_V1(paxos_replicate_new_objects);
 PG_FUNCTION_INFO_V1(paxos_conversion_obstacles);
@@ -159,10 +166,48 @@ set_replicated(bool replicated, PaxosCommand command)
 				 errdetail("The change takes effect there when that node has caught up.")));
 }
 
+/*
+ * A transaction keeps the defaults that it began with (hooks/database_defaults.c).  One that is older than
+ * paxos_replicate_database() takes no cluster-wide locks, and could make a later one fail with 40001.  So that
+ * function waits for them, as CREATE INDEX CONCURRENTLY does.  The wait has a limit, because the change has
+ * already taken effect.
+ */
+static bool
+await_here(void)
+{
+	static uint32 wait_event = 0;
+	px_usec deadline = paxos_now_us() + (px_usec) paxos_connect_timeout_ms * 1000;
+	int n;
+	VirtualTransactionId *open = GetCurrentVirtualXIDs(InvalidTransactionId, false, false,
+													   PROC_IS_AUTOVACUUM | PROC_IN_VACUUM, &n);
+
+	for (int i = 0; i < n; i++)
+	{
+		while (!VirtualXactLock(open[i], false))
+		{
+			if (paxos_now_us() >= deadline)
+				return false;
+			(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, PAUSE_MS,
+							 paxos_wait_event(&wait_event, "PaxosDefinition"));
+			ResetLatch(MyLatch);
+			CHECK_FOR_INTERRUPTS();
+		}
+	}
+	return true;
+}
+
+/* paxos.await_transactions(cluster, version, sender) RETURNS boolean */
+Datum
+paxos_sql_await_transactions(PG_FUNCTION_ARGS)
+{
+	(void) paxos_peer_check(fcinfo, NULL);
+	PG_RETURN_BOOL(await_here());
+}
+
 static void
 await_open_transactions(void)
 {
-	if (!paxos_await_open_transactions())
+	if (!await_here() || !paxos_ddl_all_answer_true("await_transactions"))
 		ereport(WARNING,
 				(errmsg("transactions that began before this call are still open"),
 				 errdetail("They take no locks on other nodes.  Until they end, they and the "

@@ -433,10 +433,7 @@ note_change(const PaxosDdlOp *op, int64 number)
 
 	/* The lock lets a learner end a transaction that has changed the same row. */
 	paxos_lock_object_for_apply(ExtensionRelationId, InvalidOid, AccessExclusiveLock);
-	paxos_ddl_forget_table(PAXOS_EXTENSIONS_CHANGED_IN, relid);
-	CommandCounterIncrement();
-	paxos_ddl_record_table(PAXOS_EXTENSIONS_CHANGED_IN, relid, number);
-	CommandCounterIncrement();
+	paxos_ddl_note_altered(PAXOS_EXTENSIONS_CHANGED_IN, relid, number);
 }
 
 void

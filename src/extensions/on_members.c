@@ -35,6 +35,7 @@
 
 #include "acceptor/caller.h"
 #include "acceptor/configuration.h"
+#include "base/command_text.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
@@ -282,32 +283,12 @@ copy_prerequisites(px_node self, Oid extension, const char *const *params)
 	}
 }
 
-static const PaxosMember *
-member_of(px_node node)
-{
-	ListCell *lc;
-
-	foreach (lc, paxos_node_members())
-	{
-		if (((const PaxosMember *) lfirst(lc))->node == node)
-			return lfirst(lc);
-	}
-	return NULL;
-}
-
 static char *
 option(const CreateExtensionStmt *stmt, const char *name)
 {
-	ListCell *lc;
+	DefElem *found = paxos_find_option(stmt->options, name);
 
-	foreach (lc, stmt->options)
-	{
-		DefElem *o = lfirst_node(DefElem, lc);
-
-		if (strcmp(o->defname, name) == 0)
-			return defGetString(o);
-	}
-	return NULL;
+	return found != NULL ? defGetString(found) : NULL;
 }
 
 bool
@@ -317,7 +298,7 @@ paxos_extension_create_on_members(const CreateExtensionStmt *stmt, char **failur
 	bool exists = OidIsValid(get_extension_oid(stmt->extname, true));
 	List *path = fetch_search_path(false);
 	const char *first = path != NIL ? get_namespace_name(linitial_oid(path)) : NULL;
-	const PaxosMember *here;
+	PaxosMember here;
 	char *arguments[3];
 	char *version;
 	char *schema;
@@ -339,8 +320,7 @@ paxos_extension_create_on_members(const CreateExtensionStmt *stmt, char **failur
 	params[9] = superuser() ? "t" : "f";
 	if (!exists)
 	{
-		here = member_of(self);
-		if (here == NULL || !ask(here, REQUEST, params, failure))
+		if (!paxos_node_member(self, &here) || !ask(&here, REQUEST, params, failure))
 			*failure = pstrdup("the connection of this node to itself has failed");
 		if (*failure != NULL)
 			return false;

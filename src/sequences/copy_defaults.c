@@ -35,6 +35,7 @@
 #include "utils/rls.h"
 
 #include "base/builtin_call.h"
+#include "base/command_text.h"
 #include "base/compat.h"
 #include "hooks/call_rewrite.h"
 #include "sequences/calls.h"
@@ -56,19 +57,6 @@ uses_sequence(Node *node, void *context)
 
 /* From PostgreSQL 16 on, the input can ask for the default of a column that it supplies. */
 static bool
-has_default_option(const CopyStmt *stmt)
-{
-	ListCell *lc;
-
-	foreach (lc, stmt->options)
-	{
-		if (strcmp(lfirst_node(DefElem, lc)->defname, "default") == 0)
-			return true;
-	}
-	return false;
-}
-
-static bool
 needs_sequence_default(const CopyStmt *stmt, Relation rel, const List *supplied)
 {
 	TupleDesc desc = RelationGetDescr(rel);
@@ -76,7 +64,8 @@ needs_sequence_default(const CopyStmt *stmt, Relation rel, const List *supplied)
 	for (int i = 0; i < desc->natts; i++)
 	{
 		if (!TupleDescAttr(desc, i)->attisdropped &&
-			(!list_member_int(supplied, i + 1) || has_default_option(stmt)) &&
+			(!list_member_int(supplied, i + 1) ||
+			 paxos_find_option(stmt->options, "default") != NULL) &&
 			uses_sequence(build_column_default(rel, i + 1), NULL))
 			return true;
 	}

@@ -311,9 +311,7 @@ static bool
 find_range(const Column *column, Range *range)
 {
 	HeapTuple tuple = SearchSysCache1(SEQRELID, ObjectIdGetDatum(column->sequence));
-	int64 type_max = column->type == INT2OID   ? PG_INT16_MAX
-					 : column->type == INT4OID ? PG_INT32_MAX
-											   : PG_INT64_MAX;
+	int64 type_max = paxos_sequence_last_of_type(column->type);
 	uint64 start;
 
 	if (!HeapTupleIsValid(tuple))

@@ -34,6 +34,7 @@
 #include "utils/rel.h"
 #include "utils/syscache.h"
 
+#include "base/command_text.h"
 #include "base/compat.h"
 #include "base/invalidation.h"
 #include "base/settings.h"
@@ -492,19 +493,6 @@ paxos_ordered_create(Oid relid, const px_sequence_position *start)
 	paxos_ordered_store(&sequence);
 }
 
-static bool
-has_restart(const List *options)
-{
-	ListCell *lc;
-
-	foreach (lc, options)
-	{
-		if (strcmp(lfirst_node(DefElem, lc)->defname, "restart") == 0)
-			return true;
-	}
-	return false;
-}
-
 void
 paxos_ordered_alter(Oid relid, List *options)
 {
@@ -512,7 +500,7 @@ paxos_ordered_alter(Oid relid, List *options)
 
 	if (!paxos_ordered_find(relid, &sequence))
 		elog(ERROR, "sequence %u is not ordered", relid);
-	if (has_restart(options))
+	if (paxos_find_option(options, "restart") != NULL)
 	{
 		paxos_sequence_alter(relid, options);
 		paxos_ordered_restart(&sequence, paxos_sequence_position(relid));

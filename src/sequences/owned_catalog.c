@@ -18,6 +18,7 @@
 #include "catalog/pg_class.h"
 #include "utils/lsyscache.h"
 
+#include "base/command_text.h"
 #include "ddl/catalog/object.h"
 #include "sequences/owned_catalog.h"
 #include "tables/table.h"
@@ -65,14 +66,9 @@ paxos_sequence_objects(Oid table)
 List *
 paxos_owned_by(const List *options)
 {
-	ListCell *lc;
+	DefElem *option = paxos_find_option(options, "owned_by");
 
-	foreach (lc, options)
-	{
-		if (strcmp(lfirst_node(DefElem, lc)->defname, "owned_by") == 0)
-			return castNode(List, lfirst_node(DefElem, lc)->arg);
-	}
-	return NIL;
+	return option != NULL ? castNode(List, option->arg) : NIL;
 }
 
 Oid

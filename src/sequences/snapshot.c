@@ -26,6 +26,7 @@
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 
+#include "base/command_text.h"
 #include "base/shmem.h"
 #include "ddl/apply/statement.h"
 #include "ddl/trial/scratch_name.h"
@@ -88,20 +89,6 @@ paxos_sequences_describe_ordered(Oid table)
 			statements = lappend(statements, paxos_deparse_ordered(lfirst_oid(lc)));
 	}
 	return statements;
-}
-
-/* Only the description of an ordered sequence has this option. */
-static bool
-is_described_as_ordered(const CreateSeqStmt *stmt)
-{
-	ListCell *lc;
-
-	foreach (lc, stmt->options)
-	{
-		if (strcmp(lfirst_node(DefElem, lc)->defname, "cycle") == 0)
-			return true;
-	}
-	return false;
 }
 
 static Sequence *
@@ -189,7 +176,8 @@ paxos_sequences_load(PaxosSnapshotSequences *all, int64 table_id, Oid table, Lis
 		Sequence *s = note_sequence(all, &all->loaded, table_id, make_as_described(table, stmt));
 
 		s->name = MemoryContextStrdup(all->cxt, stmt->sequence->relname);
-		s->ordered = is_described_as_ordered(stmt);
+		/* Only the description of an ordered sequence has this option. */
+		s->ordered = paxos_find_option(stmt->options, "cycle") != NULL;
 	}
 	foreach (lc, paxos_sequence_parts(table))
 	{

@@ -46,17 +46,10 @@
 #include "ddl/deparse/query.h"
 #include "ddl/trial/scratch_name.h"
 #include "snapshot/functions.h"
+#include "snapshot/serve.h"
 
 #define CREATE "CREATE OR REPLACE FUNCTION "
 #define COPY_IF_MISSING "BEGIN IF to_regprocedure("
-
-static void
-raise_changed(void)
-{
-	ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-					errmsg("concurrent DDL ran while the snapshot was being described"),
-					errhint("The snapshot can be requested again.")));
-}
 
 static char *
 definition_of(Form_pg_proc form, const char *name)
@@ -66,7 +59,7 @@ definition_of(Form_pg_proc form, const char *name)
 	char *definition = paxos_function_definition(form->oid);
 
 	if (strncmp(definition, head, strlen(head)) != 0)
-		raise_changed();
+		paxos_serve_concurrent_ddl(ERROR);
 
 	/* See paxos_ddl_only_create(). */
 	return psprintf("CREATE FUNCTION %s", definition + strlen(CREATE));
@@ -152,7 +145,7 @@ paxos_trigger_function_describe(Oid function)
 	form = row != NULL ? (Form_pg_proc) GETSTRUCT(row) : NULL;
 	schema = form != NULL ? get_namespace_name(form->pronamespace) : NULL;
 	if (schema == NULL)
-		raise_changed();
+		paxos_serve_concurrent_ddl(ERROR);
 	name = psprintf("%s()", quote_qualified_identifier(schema, NameStr(form->proname)));
 
 	initStringInfo(&body);

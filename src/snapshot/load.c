@@ -43,6 +43,7 @@
 #include "catalog/dependency.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_namespace.h"
+#include "catalog/pg_publication.h"
 #include "catalog/pg_type.h"
 #include "commands/cluster.h"
 #include "executor/spi.h"
@@ -82,6 +83,7 @@
 #include "ddl/bindings/impostor.h"
 #include "ddl/bindings/snapshot_calls.h"
 #include "ddl/catalog/object.h"
+#include "ddl/deparse/query.h"
 #include "ddl/trial/scratch_name.h"
 #include "extensions/dependency.h"
 #include "extensions/replace.h"
@@ -108,7 +110,6 @@
 #include "snapshot/load.h"
 #include "snapshot/objects.h"
 #include "snapshot/progress.h"
-#include "snapshot/publications.h"
 #include "snapshot/schemas.h"
 #include "snapshot/source.h"
 #include "snapshot/table.h"
@@ -610,19 +611,47 @@ load_tables_of_extensions(List *parts, PaxosSnapshotSequences *sequences)
 		run(lfirst(lc));
 }
 
+/*
+ * Local publications keep their tables.  A replicated one comes with the snapshot, but a local one would stay, and silently
+ * publish nothing.  It has neither row filters nor column lists (hooks/statement.c), so the numbers of its tables say all.
+ *
+ * Returns the OID of a publication and the number of a table, in turn.
+ */
+static List *
+remember_publications(void)
+{
+	return paxos_ddl_texts(
+		"SELECT unnest(ARRAY[prpubid::text, table_id::text]) FROM pg_publication_rel JOIN paxos.tables ON relid = prrelid"
+		" WHERE table_id > " CppAsString2(
+			PAXOS_LAST_OWN_TABLE_ID) " AND ('pg_publication'::regclass, prpubid) NOT IN (SELECT classid, objid FROM paxos.object)",
+		0, NULL, NULL, NULL);
+}
+
+/* When the new ones have their numbers and names. */
+static void
+restore_publications(const List *remembered)
+{
+	for (int i = 0; i < list_length(remembered); i += 2)
+	{
+		char *publication = get_publication_name(atooid(list_nth(remembered, i)), true);
+		Oid table = paxos_table_relid(strtoi64(list_nth(remembered, i + 1), NULL, 10));
+		char *sql;
+
+		if (publication == NULL || !OidIsValid(table))
+			continue;
+		sql = psprintf("ALTER PUBLICATION %s ADD TABLE ONLY %s", quote_identifier(publication),
+					   paxos_qualified_name(table));
+		paxos_ddl_run_statement(paxos_ddl_parse_one(sql, T_AlterPublicationStmt), sql);
+	}
+}
+
 static int
 begin_settings(void)
 {
-	static const char *const settings[][2] = {{"search_path", PAXOS_SAFE_SEARCH_PATH},
-											  {"check_function_bodies", "off"},
-											  {"default_tablespace", ""},
-											  {"lock_timeout", "1s"},
-											  {"session_replication_role", "replica"}};
-	int nest_level = NewGUCNestLevel();
+	int nest_level = paxos_ddl_begin_apply();
 
-	for (int i = 0; i < lengthof(settings); i++)
-		(void) set_config_option(settings[i][0], settings[i][1], PGC_SUSET, PGC_S_SESSION,
-								 GUC_ACTION_SAVE, true, ERROR, false);
+	(void) set_config_option("check_function_bodies", "off", PGC_SUSET, PGC_S_SESSION,
+							 GUC_ACTION_SAVE, true, ERROR, false);
 	return nest_level;
 }
 
@@ -809,7 +838,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 		paxos_binding_expect_casts("");
 		paxos_impostors_begin(NULL);
 	}
-	published = paxos_publications_remember();
+	published = remember_publications();
 	paxos_compare_names(objects);
 	paxos_extension_dependencies_remove();
 	paxos_extensions_detach_objects();
@@ -907,7 +936,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 						 part->altered, part->table_id));
 		IN_OWN_CONTEXT(grant_all(part));
 	}
-	paxos_publications_restore(published);
+	restore_publications(published);
 	finish_loading(parts, objects, objects, &sequences, schemas);
 	paxos_impostors_end();
 	paxos_roles_drop(dropped_roles);

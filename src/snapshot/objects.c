@@ -21,8 +21,10 @@
 #include "postgres.h"
 
 #include "access/htup_details.h"
+#include "access/table.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
+#include "catalog/indexing.h"
 #include "catalog/namespace.h"
 #include "catalog/objectaccess.h"
 #include "catalog/pg_attrdef.h"
@@ -34,6 +36,8 @@
 #include "catalog/pg_opclass.h"
 #include "catalog/pg_policy.h"
 #include "catalog/pg_trigger.h"
+#include "catalog/pg_ts_dict.h"
+#include "catalog/pg_ts_template.h"
 #include "catalog/pg_type.h"
 #include "commands/defrem.h"
 #include "commands/tablecmds.h"
@@ -81,7 +85,6 @@
 #include "sequences/owned_apply.h"
 #include "session/yield.h"
 #include "snapshot/compare.h"
-#include "snapshot/dictionary.h"
 #include "snapshot/local_schemas.h"
 #include "snapshot/object_order.h"
 #include "snapshot/objects.h"
@@ -607,6 +610,47 @@ create_sequence(CreateSeqStmt *stmt, const char *sql)
 	CommandCounterIncrement();
 }
 
+/*
+ * The options of a dictionary name files, and those of a thesaurus another dictionary.  Nothing depends on these, so
+ * they may be missing here, or come later in the snapshot.  PostgreSQL would refuse to create the dictionary.  It is
+ * therefore created with a template that needs no options, and gets its own afterwards.  What is missing is
+ * reported to whoever uses it, as on the source.
+ */
+static void
+set_template(Oid dictionary, Oid template, List *options)
+{
+	Relation catalog = table_open(TSDictionaryRelationId, RowExclusiveLock);
+	HeapTuple tuple = SearchSysCacheCopy1(TSDICTOID, ObjectIdGetDatum(dictionary));
+	int columns[] = {Anum_pg_ts_dict_dicttemplate, Anum_pg_ts_dict_dictinitoption};
+	Datum values[] = {ObjectIdGetDatum(template), PointerGetDatum(serialize_deflist(options))};
+	bool nulls[] = {false, options == NIL};
+	ObjectAddress user = {TSDictionaryRelationId, dictionary, 0};
+	ObjectAddress used = {TSTemplateRelationId, template, 0};
+
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "cache lookup failed for text search dictionary %u", dictionary);
+	CatalogTupleUpdate(catalog, &tuple->t_self,
+					   heap_modify_tuple_by_cols(tuple, RelationGetDescr(catalog),
+												 lengthof(columns), columns, values, nulls));
+	recordDependencyOn(&user, &used, DEPENDENCY_NORMAL);
+	table_close(catalog, RowExclusiveLock);
+	CommandCounterIncrement();
+}
+
+/* The template is the first option (ddl/deparse/catalog.c). */
+static void
+create_dictionary(const DefineStmt *stmt, const char *sql)
+{
+	Oid template =
+		get_ts_template_oid(defGetQualifiedName(linitial_node(DefElem, stmt->definition)), false);
+	DefineStmt plain = *stmt;
+
+	plain.definition = list_make1(makeDefElem("template", (Node *) makeString("simple"), -1));
+	paxos_ddl_run_statement((Node *) &plain, sql);
+	set_template(get_ts_dict_oid(stmt->defnames, false), template,
+				 list_copy_tail(stmt->definition, 1));
+}
+
 /* SET SCHEMA can bring two default conversions for the same encodings together, which CREATE would refuse. */
 static void
 create_default_conversion(const CreateConversionStmt *stmt, const char *sql)
@@ -644,7 +688,7 @@ run_definition(Node *stmt, const PaxosObjectPart *part)
 	if (IsA(stmt, DefineStmt) && ((DefineStmt *) stmt)->kind == OBJECT_OPERATOR)
 		provide_schemas_of_partners((DefineStmt *) stmt);
 	if (IsA(stmt, DefineStmt) && ((DefineStmt *) stmt)->kind == OBJECT_TSDICTIONARY)
-		paxos_dictionary_load((DefineStmt *) stmt, part->definition);
+		create_dictionary((DefineStmt *) stmt, part->definition);
 	else if (IsA(stmt, CreateSeqStmt))
 		create_sequence((CreateSeqStmt *) stmt, part->definition);
 	else if (IsA(stmt, CreateConversionStmt) && ((CreateConversionStmt *) stmt)->def)

@@ -3,7 +3,7 @@
  *	  The rows of a snapshot, on the node that gives it.
  *
  * Rows leave in pieces of about PIECE_BYTES, so memory does not depend on the table.  They are written as COPY writes them
- * in binary, or else in text (snapshot/text.c).  COPY itself would need privileges on every table for the peer's
+ * in binary, or else in text.  COPY itself would need privileges on every table for the peer's
  * role, and cannot be sent from within a function.
  *
  * A piece can be read before the receiver asks for it.  The next one is, while the receiver stores the last.  And if DDL
@@ -15,6 +15,7 @@
 
 #include "access/table.h"
 #include "access/tableam.h"
+#include "catalog/pg_type.h"
 #include "libpq/pqformat.h"
 #include "miscadmin.h"
 #include "storage/buffile.h"
@@ -25,8 +26,8 @@
 #include "utils/snapmgr.h"
 
 #include "snapshot/rows.h"
-#include "snapshot/text.h"
 #include "tables/origin_only.h"
+#include "values/value_text.h"
 
 #define PIECE_BYTES (1024 * 1024)
 
@@ -98,6 +99,85 @@ paxos_rows_open(PaxosRowsSpec spec)
 
 /* ---- reading a table ---- */
 
+/*
+ * Some types have no send function (isbn13), and some cannot receive all that they send (an empty int2vector).  Text
+ * always works, because values are replicated as text, and are checked for that (values/value_check.c).  The binary
+ * format is faster, and is used for tables that consist of the common types listed here.
+ */
+static bool
+has_binary_form(Oid type)
+{
+	Oid element;
+
+	type = getBaseType(type);
+	element = get_element_type(type);
+
+	/* int2vector has an element type, too */
+	if (OidIsValid(element) && get_array_type(element) == type)
+		type = element;
+	switch (type)
+	{
+		case BOOLOID:
+		case BYTEAOID:
+		case INT2OID:
+		case INT4OID:
+		case INT8OID:
+		case FLOAT4OID:
+		case FLOAT8OID:
+		case NUMERICOID:
+		case TEXTOID:
+		case VARCHAROID:
+		case BPCHAROID:
+		case UUIDOID:
+		case DATEOID:
+		case TIMEOID:
+		case TIMESTAMPOID:
+		case TIMESTAMPTZOID:
+		case INTERVALOID:
+		case JSONOID:
+		case JSONBOID:
+			return true;
+		default:
+			return type_is_enum(type);
+	}
+}
+
+/* No server encoding has ASCII bytes inside a multibyte character. */
+static void
+append_escaped(StringInfo out, const char *text)
+{
+	for (;;)
+	{
+		size_t plain = strcspn(text, "\\\t\n\r");
+
+		appendBinaryStringInfo(out, text, (int) plain);
+		text += plain;
+		if (*text == '\0')
+			return;
+		appendStringInfoString(out, *text == '\t'   ? "\\t"
+									: *text == '\n' ? "\\n"
+									: *text == '\r' ? "\\r"
+													: "\\\\");
+		text++;
+	}
+}
+
+/* Appends one line.  'outputs' are the output functions of the columns. */
+static void
+write_text(StringInfo out, int n, FmgrInfo *outputs, const Datum *values, const bool *nulls)
+{
+	for (int i = 0; i < n; i++)
+	{
+		if (i > 0)
+			appendStringInfoChar(out, '\t');
+		if (nulls[i])
+			appendStringInfoString(out, "\\N");
+		else
+			append_escaped(out, paxos_fixed_output(&outputs[i], values[i]));
+	}
+	appendStringInfoChar(out, '\n');
+}
+
 /* Those that COPY of the whole table takes on the receiver (ddl/apply/origin_only.c). */
 static void
 choose_columns(Scanner *s, const PaxosRowsSpec *spec)
@@ -112,7 +192,7 @@ choose_columns(Scanner *s, const PaxosRowsSpec *spec)
 		if (att->attisdropped || !paxos_column_is_in_snapshot(desc, att->attnum))
 			continue;
 		s->columns[s->n_columns++] = att->attnum;
-		s->as_text |= spec->may_use_text && !paxos_snapshot_has_binary_form(att->atttypid);
+		s->as_text |= spec->may_use_text && !has_binary_form(att->atttypid);
 	}
 	s->values = palloc_array(Datum, s->n_columns);
 	s->nulls = palloc_array(bool, s->n_columns);
@@ -175,7 +255,7 @@ write_row(StringInfo out, Scanner *s)
 		s->values[i] = slot_getattr(s->row, s->columns[i], &s->nulls[i]);
 	if (s->as_text)
 	{
-		paxos_snapshot_write_text(out, s->n_columns, s->outputs, s->values, s->nulls);
+		write_text(out, s->n_columns, s->outputs, s->values, s->nulls);
 		return;
 	}
 	pq_sendint16(out, s->n_columns);

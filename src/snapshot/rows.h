@@ -10,12 +10,15 @@
 
 #include "core/px_base.h"
 
+/* A piece of rows in text begins with this byte.  One in binary begins with the number of columns, as an int16. */
+#define PAXOS_TEXT_PIECE '\377'
+
 /* What is read of one table. */
 typedef struct PaxosRowsSpec
 {
 	Oid relid;
 	Snapshot snapshot;
-	bool may_use_text; /* snapshot/text.c */
+	bool may_use_text; /* for a table whose values may have no binary form */
 	bool has_limit;    /* the first column is a slot, */
 	px_slot limit;     /* and rows above this one are left out */
 } PaxosRowsSpec;

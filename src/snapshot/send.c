@@ -176,14 +176,6 @@ require_locked(void)
 						errhint("The snapshot can be requested again.")));
 }
 
-static void
-raise_concurrent_ddl(void)
-{
-	ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-					errmsg("concurrent DDL ran while the snapshot was being described"),
-					errhint("The snapshot can be requested again.")));
-}
-
 /* The log stays above the slot for so long. */
 static void
 hold_log(void)
@@ -478,7 +470,7 @@ texts_for_each(const char *query, const List *relids, Datum objects)
 		while (array_iterate(it, &element, &isnull))
 		{
 			if (isnull) /* the definition of what has been dropped since */
-				raise_concurrent_ddl();
+				paxos_serve_concurrent_ddl(ERROR);
 			texts[i] = lappend(texts[i], TextDatumGetCString(element));
 		}
 	}
@@ -602,19 +594,6 @@ static const char *const renamed_query =
 	" WHERE i.indrelid = $1 AND i.indisvalid AND quote_ident(c.relname) IS DISTINCT FROM"
 	" (pg_identify_object(c.tableoid, c.oid, 0)).name";
 
-static Oid
-owner_of_schema(Oid nsp)
-{
-	HeapTuple tuple = SearchSysCache1(NAMESPACEOID, ObjectIdGetDatum(nsp));
-	Oid owner;
-
-	if (!HeapTupleIsValid(tuple))
-		elog(ERROR, "cache lookup failed for schema %u", nsp);
-	owner = ((Form_pg_namespace) GETSTRUCT(tuple))->nspowner;
-	ReleaseSysCache(tuple);
-	return owner;
-}
-
 /* What the queries say of a batch of tables. */
 typedef struct Batch
 {
@@ -664,6 +643,7 @@ describe_part(ReturnSetInfo *rsinfo, int number, const Batch *batch)
 	Part *part = list_nth(parts, number);
 	int i = number % BATCH_TABLES;
 	Relation rel = table_open(part->relid, NoLock);
+	ObjectAddress schema = {NamespaceRelationId, RelationGetNamespace(rel), 0};
 	bool made = part->table_id != 0 && !PaxosTableIsOwn(part->table_id);
 	Datum values[12];
 	bool nulls[12] = {false};
@@ -671,8 +651,7 @@ describe_part(ReturnSetInfo *rsinfo, int number, const Batch *batch)
 	values[0] = Int32GetDatum(number);
 	values[1] = Int64GetDatum(part->table_id);
 	values[2] = CStringGetTextDatum(get_namespace_name(RelationGetNamespace(rel)));
-	values[3] =
-		CStringGetTextDatum(GetUserNameFromId(owner_of_schema(RelationGetNamespace(rel)), false));
+	values[3] = CStringGetTextDatum(GetUserNameFromId(paxos_object_owner(&schema), false));
 	values[4] = CStringGetTextDatum(RelationGetRelationName(rel));
 	values[5] = CStringGetTextDatum(GetUserNameFromId(rel->rd_rel->relowner, false));
 	values[6] = DirectFunctionCall1(
@@ -750,7 +729,7 @@ describe_batch(ReturnSetInfo *rsinfo, int first, Datum objects)
 	for (int i = 0; i < n; i++)
 	{
 		if (renamed[i] != NIL)
-			raise_concurrent_ddl();
+			paxos_serve_concurrent_ddl(ERROR);
 	}
 	SPI_finish();
 	AtEOXact_GUC(true, nest_level);
@@ -801,7 +780,7 @@ check_objects(List *objects)
 		same = same && found;
 	}
 	if (!same)
-		raise_concurrent_ddl();
+		paxos_serve_concurrent_ddl(ERROR);
 }
 
 /* After they have been described. */
@@ -820,7 +799,7 @@ check_extensions(void)
 		numbers[i] = SPI_getvalue(SPI_tuptable->vals[0], SPI_tuptable->tupdesc, 1);
 	}
 	if (strcmp(numbers[0], numbers[1]) != 0)
-		raise_concurrent_ddl();
+		paxos_serve_concurrent_ddl(ERROR);
 	SPI_finish();
 }
 
@@ -845,7 +824,7 @@ paxos_sql_snapshot_objects(PG_FUNCTION_ARGS)
 
 		/* described while it was being changed */
 		if (a->id != b->id || a->altered != b->altered || strcmp(a->definition, b->definition) != 0)
-			raise_concurrent_ddl();
+			paxos_serve_concurrent_ddl(ERROR);
 	}
 	if (SPI_connect() != SPI_OK_CONNECT)
 		elog(ERROR, "SPI_connect failed");

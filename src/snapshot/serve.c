@@ -72,6 +72,15 @@ begin_releasing(void)
 	phase = RELEASING;
 }
 
+void
+paxos_serve_concurrent_ddl(int elevel)
+{
+	ereport(elevel, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+					 errmsg("concurrent DDL ran while the snapshot was being described"),
+					 errhint("The snapshot can be requested again.")));
+	pg_unreachable();
+}
+
 /* The learner waits for a sender without limit, so one that cannot release a lock must end. */
 static void
 require_unwanted(const List *wanted)
@@ -84,9 +93,7 @@ require_unwanted(const List *wanted)
 
 		SET_LOCKTAG_RELATION(tag, MyDatabaseId, lfirst_oid(lc));
 		if (PaxosLockHeldByMe(&tag, AccessShareLock))
-			ereport(FATAL, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-							errmsg("concurrent DDL ran while the snapshot was being described"),
-							errhint("The snapshot can be requested again.")));
+			paxos_serve_concurrent_ddl(FATAL);
 	}
 }
 

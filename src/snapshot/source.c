@@ -47,8 +47,8 @@
 #include "ddl/catalog/object.h"
 #include "net/connection.h"
 #include "snapshot/progress.h"
+#include "snapshot/rows.h"
 #include "snapshot/source.h"
-#include "snapshot/text.h"
 
 /* A source is given up if nothing at all has come from it for so long. */
 #define SILENCE_MS 60000

@@ -21,6 +21,7 @@
 #include "parser/parser.h"
 #include "utils/builtins.h"
 
+#include "base/command_text.h"
 #include "ddl/apply/statement.h"
 #include "ddl/deparse/query.h"
 #include "ddl/trial/scratch_name.h"
@@ -83,29 +84,19 @@ give_names(List *scratch, List *name, const char *constructor)
 				 quote_identifier(strVal(lsecond(name)))));
 }
 
-static DefElem *
-multirange_option(const CreateRangeStmt *stmt)
-{
-	ListCell *lc;
-
-	foreach (lc, stmt->params)
-	{
-		if (strcmp(lfirst_node(DefElem, lc)->defname, "multirange_type_name") == 0)
-			return lfirst(lc);
-	}
-	elog(ERROR, "a range type of the snapshot has no multirange type");
-}
-
 void
 paxos_range_load(CreateRangeStmt *stmt, const char *sql, const List *rest)
 {
 	RenameStmt *names = rest != NIL ? (RenameStmt *) parse(linitial(rest)) : NULL;
-	DefElem *option = multirange_option(stmt);
+	DefElem *option = paxos_find_option(stmt->params, "multirange_type_name");
 	List *range = stmt->typeName;
-	List *multirange = defGetQualifiedName(option);
+	List *multirange;
 	List *constructor;
 	List *scratch;
 
+	if (option == NULL)
+		elog(ERROR, "a range type of the snapshot has no multirange type");
+	multirange = defGetQualifiedName(option);
 	paxos_schema_provide(strVal(linitial(multirange)));
 	if (names == NULL || !paxos_range_names_constructors((Node *) names))
 	{

@@ -22,7 +22,6 @@
  */
 #include "postgres.h"
 
-#include "access/htup_details.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/index.h"
@@ -44,7 +43,6 @@
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
-#include "utils/syscache.h"
 
 #include "apply/write_set.h"
 #include "base/address_list.h"
@@ -106,16 +104,6 @@ static bool drops_unlisted_table = false;
 
 /* Never returns. */
 static void refuse_rows(IndexStmt *stmt, ErrorData *error) pg_attribute_noreturn();
-
-/* The definition of this table has been changed by statement 'altered'. */
-static void
-note_altered(int64 table_id, Oid relid, int64 altered)
-{
-	paxos_ddl_forget_table(table_id, relid);
-	CommandCounterIncrement();
-	paxos_ddl_record_table(table_id, relid, altered);
-	CommandCounterIncrement();
-}
 
 /* A superuser has the privileges of every role, but does not mean an ordinary role's table. */
 static bool
@@ -327,13 +315,12 @@ static void
 gather_sequence(Oid sequence, Oid relid)
 {
 	AlterSeqStmt *stmt = makeNode(AlterSeqStmt);
-	HeapTuple tuple;
+	FormData_pg_sequence options;
 	char *next = NULL;
 	Oid table;
 	Oid type;
 	int32 column;
-	int64 min = PG_INT64_MIN;
-	int64 max;
+	int64 min;
 
 	stmt->sequence = paxos_range_var(sequence);
 	stmt->for_identity = sequenceIsOwned(sequence, DEPENDENCY_INTERNAL, &table, &column);
@@ -342,17 +329,13 @@ gather_sequence(Oid sequence, Oid relid)
 	type = get_atttype(relid, (AttrNumber) column);
 	if (type == INT2OID || type == INT4OID || type == INT8OID)
 		next = paxos_ddl_next_value(relid, (AttrNumber) column, sequence);
-	tuple = SearchSysCache1(SEQRELID, ObjectIdGetDatum(sequence));
-	if (!HeapTupleIsValid(tuple))
-		elog(ERROR, "cache lookup failed for sequence %u", sequence);
-	max = ((Form_pg_sequence) GETSTRUCT(tuple))->seqmax;
-	if (paxos_version_of_statement() >= PAXOS_VERSION_1_2)
-		min = ((Form_pg_sequence) GETSTRUCT(tuple))->seqmin;
-	ReleaseSysCache(tuple);
+	options = paxos_sequence_options(sequence);
+	min = paxos_version_of_statement() >= PAXOS_VERSION_1_2 ? options.seqmin : PG_INT64_MIN;
 	stmt->options = list_make1(makeDefElem("increment", (Node *) makeInteger(1), -1));
 
 	/* The value differs between nodes, so it must not make the command fail. */
-	if (next != NULL && strtoi64(next, NULL, 10) >= min && strtoi64(next, NULL, 10) <= max)
+	if (next != NULL && strtoi64(next, NULL, 10) >= min &&
+		strtoi64(next, NULL, 10) <= options.seqmax)
 		stmt->options =
 			lappend(stmt->options, makeDefElem("restart", (Node *) makeFloat(next), -1));
 	AlterSequence(make_parsestate(NULL), stmt);
@@ -488,7 +471,7 @@ note_partners_altered(List *partners, int64 altered)
 		int64 table_id = paxos_table_id(lfirst_oid(lc));
 
 		if (table_id != 0)
-			note_altered(table_id, lfirst_oid(lc), altered);
+			paxos_ddl_note_altered(table_id, lfirst_oid(lc), altered);
 	}
 }
 
@@ -689,7 +672,7 @@ note_all_altered(const PaxosDdlOp *op, int64 altered)
 
 		/* SET ACCESS METHOD heap */
 		if (OidIsValid(relid))
-			note_altered(op->table_ids[i], relid, altered);
+			paxos_ddl_note_altered(op->table_ids[i], relid, altered);
 	}
 }
 

@@ -702,12 +702,7 @@ lock_view(const ObjectAddress *object, bool checking)
 static void
 note_table_changed(Oid table, int64 number)
 {
-	int64 table_id = paxos_table_id(table);
-
-	paxos_ddl_forget_table(table_id, table);
-	CommandCounterIncrement();
-	paxos_ddl_record_table(table_id, table, number);
-	CommandCounterIncrement();
+	paxos_ddl_note_altered(paxos_table_id(table), table, number);
 }
 
 static void

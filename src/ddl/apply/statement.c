@@ -359,6 +359,15 @@ paxos_ddl_record_table(int64 table_id, Oid relid, int64 altered)
 	CacheInvalidateRelcacheByRelid(relid);
 }
 
+void
+paxos_ddl_note_altered(int64 table_id, Oid relid, int64 altered)
+{
+	paxos_ddl_forget_table(table_id, relid);
+	CommandCounterIncrement();
+	paxos_ddl_record_table(table_id, relid, altered);
+	CommandCounterIncrement();
+}
+
 /*
  * The table a statement speaks of, locked; InvalidOid if an earlier slot has
  * dropped it, which every node knows.  That its relation has vanished from this

@@ -61,6 +61,9 @@ extern Oid paxos_alter_table_named(const PaxosDdlOp *op, const RangeVar *rv, Oid
 /* From now on this relation is table_id, here and (with others) everywhere. */
 extern void paxos_ddl_record_table(int64 table_id, Oid relid, int64 altered);
 
+/* The definition of this table has been changed by statement 'altered'. */
+extern void paxos_ddl_note_altered(int64 table_id, Oid relid, int64 altered);
+
 /* Take down a relation and whatever of this node hangs on it. */
 extern void paxos_ddl_drop_relation(Oid relid);
 

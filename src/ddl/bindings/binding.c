@@ -73,6 +73,7 @@
 #include "ddl/bindings/local_extension.h"
 #include "ddl/bindings/needed_extension.h"
 #include "ddl/bindings/reparse.h"
+#include "ddl/bindings/resolution.h"
 #include "ddl/catalog/cascade.h"
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
@@ -322,15 +323,6 @@ digest_of_cast(const FormData_pg_cast *cast)
 	return psprintf("(" UINT64_FORMAT ")", paxos_text_digest(text));
 }
 
-static bool
-can_have_expressions(const PaxosDdlOp *op)
-{
-	return op->kind == PAXOS_DDL_CREATE_TABLE || op->kind == PAXOS_DDL_CREATE_INDEX ||
-		   op->kind == PAXOS_DDL_ALTER || op->kind == PAXOS_DDL_ALTER_KEYS ||
-		   op->kind == PAXOS_DDL_CREATE_TRIGGER || op->kind == PAXOS_DDL_CREATE_OBJECT ||
-		   op->kind == PAXOS_DDL_ALTER_OBJECT;
-}
-
 /* All of them, because PostgreSQL also parses the definitions that depend on what a statement alters. */
 void
 paxos_binding_send(PaxosDdlOp *op)
@@ -340,7 +332,7 @@ paxos_binding_send(PaxosDdlOp *op)
 	List *casts;
 	ListCell *lc;
 
-	if (!can_have_expressions(op) || paxos_ddl_option(op, PAXOS_OPTION_EXTENSIONS) != NULL)
+	if (!paxos_can_have_expressions(op) || paxos_ddl_option(op, PAXOS_OPTION_EXTENSIONS) != NULL)
 		return;
 	paxos_ddl_add_option(op, PAXOS_OPTION_EXTENSIONS, paxos_extension_digests());
 	if (paxos_database_replicates_all_kinds())
@@ -363,7 +355,7 @@ casts_of(const PaxosDdlOp *op)
 {
 	const char *casts = paxos_ddl_option(op, PAXOS_OPTION_CASTS);
 
-	if (casts == NULL && (can_have_expressions(op) || op->kind == PAXOS_DDL_CONVERT))
+	if (casts == NULL && (paxos_can_have_expressions(op) || op->kind == PAXOS_DDL_CONVERT))
 		return "";
 	return casts;
 }

@@ -46,6 +46,7 @@
 #include "utils/varlena.h"
 
 #include "base/address_list.h"
+#include "base/command_text.h"
 #include "base/compat.h"
 #include "command/ddl_option.h"
 #include "ddl/bindings/resolution.h"
@@ -78,8 +79,8 @@ paxos_replicated_whole(const ObjectAddress *part, ObjectAddress *whole)
 		   (place == PAXOS_PLACE_OBJECT && paxos_object_of_id(id, whole, &altered));
 }
 
-static bool
-has_expressions(const PaxosDdlOp *op)
+bool
+paxos_can_have_expressions(const PaxosDdlOp *op)
 {
 	return op->kind == PAXOS_DDL_CREATE_TABLE || op->kind == PAXOS_DDL_CREATE_INDEX ||
 		   op->kind == PAXOS_DDL_ALTER || op->kind == PAXOS_DDL_ALTER_KEYS ||
@@ -360,7 +361,7 @@ paxos_may_use_cast(const PaxosDdlOp *op, const FormData_pg_cast *cast)
 {
 	ObjectAddresses *reachable = new_object_addresses();
 
-	if (!has_expressions(op))
+	if (!paxos_can_have_expressions(op))
 		return false;
 	(void) reachable_from(op, reachable);
 	return may_use(cast, reachable);
@@ -371,7 +372,7 @@ paxos_need_casts(PaxosDdlOp *op)
 {
 	ListCell *lc;
 
-	foreach (lc, has_expressions(op) ? casts_of(op) : NIL)
+	foreach (lc, paxos_can_have_expressions(op) ? casts_of(op) : NIL)
 		paxos_object_need(
 			op, paxos_object_id(CastRelationId, ((ObjectAddress *) lfirst(lc))->objectId));
 }
@@ -384,16 +385,12 @@ paxos_subdictionary_name(const ObjectAddress *object)
 						  : NULL;
 	bool isnull = true;
 	Datum options = 0;
-	ListCell *lc;
+	DefElem *option;
 
 	if (tuple != NULL)
 		options = SysCacheGetAttr(TSDICTOID, tuple, Anum_pg_ts_dict_dictinitoption, &isnull);
-	foreach (lc, isnull ? NIL : deserialize_deflist(options))
-	{
-		if (strcmp(lfirst_node(DefElem, lc)->defname, "dictionary") == 0)
-			return PaxosQualifiedNameList(defGetString(lfirst(lc)));
-	}
-	return NIL;
+	option = isnull ? NULL : paxos_find_option(deserialize_deflist(options), "dictionary");
+	return option != NULL ? PaxosQualifiedNameList(defGetString(option)) : NIL;
 }
 
 Oid
@@ -452,7 +449,7 @@ paxos_last_change_of(const List *objects)
 List *
 paxos_overloads_mentioned(const PaxosDdlOp *op)
 {
-	return has_expressions(op) ? overloads_in_text(op->sql) : NIL;
+	return paxos_can_have_expressions(op) ? overloads_in_text(op->sql) : NIL;
 }
 
 int64
@@ -511,7 +508,7 @@ paxos_resolution_last_change(const PaxosDdlOp *op)
 {
 	int64 last;
 
-	if (!has_expressions(op))
+	if (!paxos_can_have_expressions(op))
 		return 0;
 	last = paxos_last_change_of(list_concat(casts_of(op), changeable_types_of(op)));
 	last = later(last, paxos_overloads_last_change(op->sql));

@@ -20,6 +20,8 @@
 /* The consensus table or replicated object that 'part' is, or is a part of.  Returns false if there is none. */
 extern bool paxos_replicated_whole(const ObjectAddress *part, ObjectAddress *whole);
 
+extern bool paxos_can_have_expressions(const PaxosDdlOp *op);
+
 /* The replicated casts, of ObjectAddress *. */
 extern List *paxos_replicated_casts(void);
 

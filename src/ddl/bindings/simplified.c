@@ -49,11 +49,11 @@ paxos_simplified_check(const ObjectAddress *part, const List *trees)
 						errdetail_internal("%s", why), errhint("Drop or change it first.")));
 }
 
-static bool
-casts_to_domain(Node *node, void *context)
+bool
+paxos_casts_to_domain(Node *node, void *context)
 {
-	return node != NULL &&
-		   (IsA(node, CoerceToDomain) || expression_tree_walker(node, casts_to_domain, context));
+	return node != NULL && (IsA(node, CoerceToDomain) ||
+							expression_tree_walker(node, paxos_casts_to_domain, context));
 }
 
 static void
@@ -74,7 +74,7 @@ check_part(ObjectAddress *part, const ObjectAddress *whole)
 {
 	ErrorContextCallback context = {error_context_stack, name_part, NULL};
 
-	if (!casts_to_domain((Node *) paxos_stored_trees(part), NULL))
+	if (!paxos_casts_to_domain((Node *) paxos_stored_trees(part), NULL))
 		return;
 	context.arg = getObjectDescription(part, false);
 	error_context_stack = &context;

@@ -13,4 +13,7 @@ extern void paxos_simplified_check(const ObjectAddress *part, const List *trees)
 /* After a domain has gained or lost a constraint. */
 extern void paxos_simplified_check_domain(const ObjectAddress *domain);
 
+/* A walker of expressions, which needs no context. */
+extern bool paxos_casts_to_domain(Node *node, void *context);
+
 #endif /* PAXOS_DDL_BINDINGS_SIMPLIFIED_H */

@@ -12,18 +12,4 @@ CREATE TABLE paxos.large_object (
 REVOKE ALL ON paxos.large_object FROM PUBLIC;
 COMMENT ON TABLE paxos.large_object IS 'the large objects that are the same on all nodes';
 COMMENT ON COLUMN paxos.large_object.loid IS 'the OID of the large object';
-
--- Default privileges must not let anybody change it.
-DO $$
-DECLARE
-    holder oid;
-BEGIN
-    FOR holder IN
-        SELECT a.grantee FROM pg_catalog.pg_class c, pg_catalog.aclexplode(c.relacl) a
-        WHERE c.oid = 'paxos.large_object'::regclass::oid AND a.grantee <> c.relowner GROUP BY 1
-    LOOP
-        EXECUTE 'REVOKE ALL ON paxos.large_object FROM '::text || holder::regrole::text;
-    END LOOP;
-END
-$$;
 GRANT SELECT ON paxos.large_object TO PUBLIC;

@@ -6,17 +6,3 @@ LANGUAGE C VOLATILE AS 'MODULE_PATHNAME', 'paxos_sql_compare_extension_tables';
 REVOKE ALL ON FUNCTION paxos.compare_extension_tables FROM PUBLIC;
 GRANT EXECUTE ON FUNCTION paxos.compare_extension_tables TO paxos_peer;
 COMMENT ON FUNCTION paxos.compare_extension_tables IS 'the local tables of extensions whose rows differ from those of the sender; null if there are none';
-
--- Default privileges must not open it.
-DO $$
-DECLARE
-    other regrole;
-BEGIN
-    FOR other IN
-        SELECT DISTINCT a.grantee FROM pg_catalog.pg_proc p, pg_catalog.aclexplode(p.proacl) a
-        WHERE p.oid = 'paxos.compare_extension_tables'::regproc::oid AND a.grantee <> ALL (ARRAY[p.proowner, 'paxos_peer'::regrole::oid])
-    LOOP
-        EXECUTE 'REVOKE ALL ON FUNCTION paxos.compare_extension_tables FROM '::text || other::text;
-    END LOOP;
-END
-$$;

@@ -21,20 +21,6 @@ COMMENT ON COLUMN paxos.logical_progress.relid IS 'the OID of that table there';
 COMMENT ON COLUMN paxos.logical_progress.name IS 'the name of the subscription';
 COMMENT ON COLUMN paxos.logical_progress.lsn IS 'the position on the publisher up to which changes are committed';
 
--- Default privileges must not open it.
-DO $$
-DECLARE
-    holder oid;
-BEGIN
-    FOR holder IN
-        SELECT a.grantee FROM pg_catalog.pg_class c, pg_catalog.aclexplode(c.relacl) a
-        WHERE c.oid = 'paxos.logical_progress'::regclass::oid AND a.grantee <> c.relowner GROUP BY 1
-    LOOP
-        EXECUTE 'REVOKE ALL ON paxos.logical_progress FROM '::text || holder::regrole::text;
-    END LOOP;
-END
-$$;
-
 CREATE FUNCTION paxos.emit_message(transactional boolean, prefix text, message text, flush boolean DEFAULT false) RETURNS pg_lsn
     LANGUAGE C VOLATILE STRICT PARALLEL UNSAFE AS 'MODULE_PATHNAME', 'paxos_emit_text_message';
 COMMENT ON FUNCTION paxos.emit_message(boolean, text, text, boolean) IS 'called in the place of pg_logical_emit_message(), so that the slots of all nodes get the message';

@@ -11,17 +11,3 @@ COMMENT ON TABLE paxos.former_member IS 'members that paxos_recover_from_majorit
 COMMENT ON COLUMN paxos.former_member.name IS 'its name in the former cluster';
 COMMENT ON COLUMN paxos.former_member.conninfo IS 'its connection string';
 COMMENT ON COLUMN paxos.former_member.given_up IS 'time of the recovery';
-
--- Default privileges must not open it.
-DO $$
-DECLARE
-    holder oid;
-BEGIN
-    FOR holder IN
-        SELECT a.grantee FROM pg_catalog.pg_class c, pg_catalog.aclexplode(c.relacl) a
-        WHERE c.oid = 'paxos.former_member'::regclass::oid AND a.grantee <> c.relowner GROUP BY 1
-    LOOP
-        EXECUTE 'REVOKE ALL ON paxos.former_member FROM '::text || holder::regrole::text;
-    END LOOP;
-END
-$$;
