@@ -94,6 +94,7 @@
 #include "base/alarm.h"
 #include "base/clusters.h"
 #include "base/error.h"
+#include "base/once.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "net/connection.h"
@@ -764,14 +765,8 @@ forget_at_rollback(SubXactEvent event, SubTransactionId ended, SubTransactionId 
 static void
 adopt_directory_at_commit(void)
 {
-	static bool registered = false;
-
-	if (!registered)
-	{
-		RegisterXactCallback(adopt_before_commit, NULL);
-		RegisterSubXactCallback(forget_at_rollback, NULL);
-		registered = true;
-	}
+	PAXOS_ONCE(RegisterXactCallback(adopt_before_commit, NULL));
+	PAXOS_ONCE(RegisterSubXactCallback(forget_at_rollback, NULL));
 	if (trusted_in == InvalidSubTransactionId)
 		trusted_in = GetCurrentSubTransactionId();
 }

@@ -45,6 +45,7 @@
 #include "acceptor/journal_drop.h"
 #include "acceptor/lock.h"
 #include "base/clusters.h"
+#include "base/once.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "session/queue.h"
@@ -331,13 +332,9 @@ end_of_transaction(XactEvent event, void *arg)
 static void
 watch_transaction(void)
 {
-	static bool watching = false;
-
 	/* A subtransaction could be rolled back, and the entries would leave all the same. */
 	PX_ASSERT(!IsSubTransaction());
-	if (!watching)
-		RegisterXactCallback(end_of_transaction, NULL);
-	watching = true;
+	PAXOS_ONCE(RegisterXactCallback(end_of_transaction, NULL));
 	paxos_commit_locally();
 }
 

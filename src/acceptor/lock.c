@@ -18,6 +18,7 @@
 #include "utils/timeout.h"
 
 #include "acceptor/lock.h"
+#include "base/once.h"
 #include "base/shmem.h"
 
 /*
@@ -94,22 +95,14 @@ forget_at_end(XactEvent event, void *arg)
 void
 paxos_acceptor_lock_acquire(void)
 {
-	static bool watching = false;
-	static bool registered = false;
 	static TimeoutId look;
 	LOCKTAG tag;
 
-	if (!watching)
-		RegisterXactCallback(forget_at_end, NULL);
-	watching = true;
+	PAXOS_ONCE(RegisterXactCallback(forget_at_end, NULL));
 	set_lock_tag(&tag);
 	if (LockAcquire(&tag, ExclusiveLock, false, true) == LOCKACQUIRE_NOT_AVAIL)
 	{
-		if (!registered)
-		{
-			look = RegisterTimeout(USER_TIMEOUT, end_overdue_holder);
-			registered = true;
-		}
+		PAXOS_ONCE(look = RegisterTimeout(USER_TIMEOUT, end_overdue_holder));
 		enable_timeout_every(look, TimestampTzPlusMilliseconds(GetCurrentTimestamp(), LOCK_LOOK_MS),
 							 LOCK_LOOK_MS);
 		PG_TRY();

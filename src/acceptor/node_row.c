@@ -17,6 +17,7 @@
 #include "utils/uuid.h"
 
 #include "acceptor/node_row.h"
+#include "base/once.h"
 #include "base/shmem.h"
 #include "tables/table.h"
 
@@ -133,12 +134,6 @@ at_end_of_transaction(XactEvent event, void *arg)
 void
 paxos_node_reload_at_commit(void)
 {
-	static bool registered = false;
-
-	if (!registered)
-	{
-		RegisterXactCallback(at_end_of_transaction, NULL);
-		registered = true;
-	}
+	PAXOS_ONCE(RegisterXactCallback(at_end_of_transaction, NULL));
 	reload_at_commit = true;
 }

@@ -75,6 +75,7 @@
 #include "acceptor/log.h"
 #include "acceptor/transition.h"
 #include "base/alarm.h"
+#include "base/once.h"
 #include "base/shmem.h"
 #include "session/fitness.h"
 #include "session/queue.h"
@@ -175,12 +176,7 @@ paxos_number_this_connection(void)
 static void
 watch_transaction(void)
 {
-	static bool watching = false;
-
-	if (watching)
-		return;
-	RegisterXactCallback(end_of_transaction, NULL);
-	watching = true;
+	PAXOS_ONCE(RegisterXactCallback(end_of_transaction, NULL));
 }
 
 /* Run the paxos_staged transition on *a, leaving its reply in the paxos_transition_stage. */

@@ -55,6 +55,7 @@
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sleep.h"
 
 #define MARK_SLOTS 16
 
@@ -245,7 +246,6 @@ paxos_truncate_some(void)
 Datum
 paxos_truncate_log(PG_FUNCTION_ARGS)
 {
-	static uint32 wait_event = 0;
 	TimestampTz began = GetCurrentTimestamp();
 	px_slot to = 0;
 	bool in_time = true;
@@ -268,10 +268,7 @@ paxos_truncate_log(PG_FUNCTION_ARGS)
 
 	while (paxos_acceptor_look().truncated < to && in_time)
 	{
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, 10L,
-						 paxos_wait_event(&wait_event, "PaxosTruncate"));
-		ResetLatch(MyLatch);
-		CHECK_FOR_INTERRUPTS();
+		PAXOS_SLEEP(10L, "PaxosTruncate");
 		in_time =
 			paxos_statement_timeout_ms == 0 ||
 			!TimestampDifferenceExceeds(began, GetCurrentTimestamp(), paxos_statement_timeout_ms);

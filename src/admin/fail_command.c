@@ -20,6 +20,7 @@
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sleep.h"
 #include "session/running_command.h"
 #include "session/wait.h"
 
@@ -132,10 +133,7 @@ await_answer(px_slot slot, PaxosFailureState *answer)
 			ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
 							errmsg("the process \"paxos learner\" of this node is not running")));
 		paxos_require_member();
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, LOOK_MS,
-						 PG_WAIT_EXTENSION);
-		ResetLatch(MyLatch);
-		CHECK_FOR_INTERRUPTS();
+		paxos_sleep(LOOK_MS, PG_WAIT_EXTENSION);
 	}
 }
 

@@ -60,6 +60,7 @@
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/shmem.h"
+#include "base/sleep.h"
 #include "base/version.h"
 #include "net/connection.h"
 
@@ -80,8 +81,6 @@ text_uuid(const char *text)
 /*
  * ---- on each node ----
  */
-
-static uint32 leader_event = 0;
 
 /*
  * ---- where paxos_create_cluster() was called ----
@@ -592,10 +591,7 @@ wait_for_leader(void)
 				 errhint("See paxos.members on this node, and the servers' logs.")));
 			return;
 		}
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, 20L,
-						 paxos_wait_event(&leader_event, "PaxosFirstLeader"));
-		ResetLatch(MyLatch);
-		CHECK_FOR_INTERRUPTS();
+		PAXOS_SLEEP(20L, "PaxosFirstLeader");
 	}
 }
 

@@ -32,6 +32,7 @@
 #include "base/node_connections.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sleep.h"
 #include "base/version.h"
 #include "net/connection.h"
 #include "roles/replicated.h"
@@ -69,8 +70,6 @@ paxos_random_uuid(void)
 /*
  * ---- on each node ----
  */
-
-static uint32 lock_event = 0;
 
 static bool holds_forming_lock = false;
 
@@ -173,10 +172,7 @@ paxos_form_lock(PG_FUNCTION_ARGS)
 		LWLockRelease(paxos_identity_lock);
 		if (same_attempt || paxos_now_us() > deadline)
 			break;
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, 50L,
-						 paxos_wait_event(&lock_event, "PaxosFormingLock"));
-		ResetLatch(MyLatch);
-		CHECK_FOR_INTERRUPTS();
+		PAXOS_SLEEP(50L, "PaxosFormingLock");
 	}
 	if (mine)
 	{

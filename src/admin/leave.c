@@ -46,9 +46,11 @@
 #include "base/alarm.h"
 #include "base/error.h"
 #include "base/hold_off.h"
+#include "base/once.h"
 #include "base/own_objects.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sleep.h"
 #include "base/stand_aside.h"
 #include "base/version.h"
 #include "convert/access_method.h"
@@ -339,13 +341,7 @@ end_of_leave(XactEvent event, void *arg)
 static void
 leave(Purpose purpose)
 {
-	static bool watching = false;
-
-	if (!watching)
-	{
-		RegisterXactCallback(end_of_leave, NULL);
-		watching = true;
-	}
+	PAXOS_ONCE(RegisterXactCallback(end_of_leave, NULL));
 	leaving = true;
 
 	paxos_hold_off_until_end();
@@ -500,10 +496,7 @@ require_working_cluster(List *members, px_node self, const pg_uuid_t *cluster)
 			if (m->node != self && has_leader(m, cluster))
 				return;
 		}
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, LEADER_LOOK_MS,
-						 PG_WAIT_EXTENSION);
-		ResetLatch(MyLatch);
-		CHECK_FOR_INTERRUPTS();
+		paxos_sleep(LEADER_LOOK_MS, PG_WAIT_EXTENSION);
 	} while (paxos_now_us() < deadline);
 	ereport(
 		ERROR,

@@ -36,6 +36,7 @@
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sleep.h"
 #include "net/connection.h"
 #include "session/wait.h"
 #include "session/wait_state.h"
@@ -44,9 +45,6 @@
  * for what is in flight and for a round of promises. */
 #define PATIENCE_MS 10000
 #define LOOK_MS 20
-
-static uint32 configure_event = 0;
-static uint32 leader_event = 0;
 
 /* ------------------------------------------------------------------
  * Lists of members
@@ -177,25 +175,16 @@ paxos_members_begin_change(const char *function)
  * ------------------------------------------------------------------
  */
 
-static void
-wait_a_moment(uint32 *event, const char *name)
-{
-	(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, LOOK_MS,
-					 paxos_wait_event(event, name));
-	ResetLatch(MyLatch);
-	CHECK_FOR_INTERRUPTS();
-}
-
 void
 paxos_change_await(void)
 {
-	wait_a_moment(&configure_event, "PaxosConfigure");
+	PAXOS_SLEEP(LOOK_MS, "PaxosConfigure");
 }
 
 void
 paxos_leader_await(void)
 {
-	wait_a_moment(&leader_event, "PaxosLeader");
+	PAXOS_SLEEP(LOOK_MS, "PaxosLeader");
 }
 
 px_node

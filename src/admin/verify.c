@@ -53,6 +53,7 @@
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sleep.h"
 #include "base/version.h"
 #include "command/command.h"
 #include "command/result.h"
@@ -149,7 +150,6 @@ typedef struct Report
 static Report
 ask_member(const PaxosMember *m, px_slot slot, int64 table_id, px_usec deadline)
 {
-	static uint32 wait_event = 0;
 	Report report = {0};
 	const char *params[5];
 	char *error = NULL;
@@ -201,10 +201,7 @@ ask_member(const PaxosMember *m, px_slot slot, int64 table_id, px_usec deadline)
 			report.note = psprintf("it has not applied slot " UINT64_FORMAT " yet", slot);
 			break;
 		}
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, LOOK_MS,
-						 paxos_wait_event(&wait_event, "PaxosVerify"));
-		ResetLatch(MyLatch);
-		CHECK_FOR_INTERRUPTS();
+		PAXOS_SLEEP(LOOK_MS, "PaxosVerify");
 	}
 	paxos_conn_close(conn);
 	return report;

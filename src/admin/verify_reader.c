@@ -30,6 +30,7 @@
 #include "base/error.h"
 #include "base/require.h"
 #include "base/shmem.h"
+#include "base/sleep.h"
 #include "indexes/member_calls.h"
 #include "tables/table.h"
 
@@ -64,17 +65,13 @@ paxos_sql_verify_prepare(PG_FUNCTION_ARGS)
 static bool
 await_learner(const LOCKTAG *tag, uint64 timeout_ms)
 {
-	static uint32 wait_event = 0;
 	px_usec began = paxos_now_us();
 
 	while (!LockHasWaiters(tag, ExclusiveLock, true))
 	{
 		if (timeout_ms != 0 && (paxos_now_us() - began) / 1000 >= timeout_ms)
 			return false;
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, LOOK_MS,
-						 paxos_wait_event(&wait_event, "PaxosVerify"));
-		ResetLatch(MyLatch);
-		CHECK_FOR_INTERRUPTS();
+		PAXOS_SLEEP(LOOK_MS, "PaxosVerify");
 	}
 	return true;
 }

@@ -25,10 +25,9 @@
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/hold_off.h"
+#include "base/once.h"
 #include "base/shmem.h"
-
-static uint32 let_go_event = 0;
-static uint32 held_off_event = 0;
+#include "base/sleep.h"
 
 /* Of which cluster this backend keeps the workers away; -1: of none. */
 static int held_off = -1;
@@ -120,7 +119,6 @@ end_peers(int cluster)
 void
 paxos_workers_hold_off(int cluster, bool hold)
 {
-	static bool registered = false;
 	PaxosShared *shared;
 	LWLock *identity_lock;
 
@@ -138,12 +136,8 @@ paxos_workers_hold_off(int cluster, bool hold)
 		return;
 	}
 
-	if (!registered)
-	{
-		/* Else a session killed in DROP DATABASE would stop the node for ever. */
-		before_shmem_exit(release_hold_off, (Datum) 0);
-		registered = true;
-	}
+	/* Else a session killed in DROP DATABASE would stop the node for ever. */
+	PAXOS_ONCE(before_shmem_exit(release_hold_off, (Datum) 0));
 	LWLockAcquire(identity_lock, LW_EXCLUSIVE);
 	if (shared->hold_off && held_off < 0)
 	{
@@ -181,10 +175,7 @@ paxos_workers_hold_off(int cluster, bool hold)
 			there |= end_peers(cluster);
 			if (!there)
 				break;
-			(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, 50L,
-							 paxos_wait_event(&let_go_event, "PaxosWorkersLetGo"));
-			ResetLatch(MyLatch);
-			CHECK_FOR_INTERRUPTS();
+			PAXOS_SLEEP(50L, "PaxosWorkersLetGo");
 		}
 	}
 	PG_CATCH();
@@ -241,14 +232,8 @@ end_of_subtransaction(SubXactEvent event, SubTransactionId ended, SubTransaction
 void
 paxos_hold_off_until_end(void)
 {
-	static bool watching = false;
-
-	if (!watching)
-	{
-		RegisterXactCallback(end_of_transaction, NULL);
-		RegisterSubXactCallback(end_of_subtransaction, NULL);
-		watching = true;
-	}
+	PAXOS_ONCE(RegisterXactCallback(end_of_transaction, NULL));
+	PAXOS_ONCE(RegisterSubXactCallback(end_of_subtransaction, NULL));
 	paxos_workers_hold_off(paxos_cluster, true);
 	if (held_in == InvalidSubTransactionId)
 		held_in = GetCurrentSubTransactionId();
@@ -266,9 +251,6 @@ paxos_wait_while_held_off(void)
 		LWLockRelease(paxos_identity_lock);
 		if (!held)
 			return;
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, 100L,
-						 paxos_wait_event(&held_off_event, "PaxosHeldOff"));
-		ResetLatch(MyLatch);
-		CHECK_FOR_INTERRUPTS();
+		PAXOS_SLEEP(100L, "PaxosHeldOff");
 	}
 }

@@ -25,6 +25,7 @@
 #include "utils/inval.h"
 #include "utils/syscache.h"
 
+#include "base/once.h"
 #include "base/own_objects.h"
 #include "base/settings.h"
 
@@ -61,17 +62,12 @@ is_member(Oid class_id, Oid object_id)
 static void
 load(void)
 {
-	static bool registered = false;
 	uint64 began_at = invalidations;
 	Oid named_schema;
 	Oid named_method;
 
-	if (!registered)
-	{
-		CacheRegisterSyscacheCallback(NAMESPACEOID, invalidate, (Datum) 0);
-		CacheRegisterSyscacheCallback(AMOID, invalidate, (Datum) 0);
-		registered = true;
-	}
+	PAXOS_ONCE(CacheRegisterSyscacheCallback(NAMESPACEOID, invalidate, (Datum) 0));
+	PAXOS_ONCE(CacheRegisterSyscacheCallback(AMOID, invalidate, (Datum) 0));
 	if (members != NULL)
 		hash_destroy(members);
 	members = NULL;

@@ -34,6 +34,7 @@
 #include "base/error.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sleep.h"
 
 PaxosShared *paxos_shared = NULL;
 
@@ -235,7 +236,6 @@ paxos_membership_here(void)
 PaxosMembership
 paxos_await_membership(void)
 {
-	static uint32 wait_event = 0;
 	px_usec begun = 0;
 
 	for (;;)
@@ -250,10 +250,7 @@ paxos_await_membership(void)
 		if (paxos_statement_timeout_ms != 0 &&
 			paxos_now_us() - begun > (px_usec) paxos_statement_timeout_ms * 1000)
 			return membership;
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, START_LOOK_MS,
-						 paxos_wait_event(&wait_event, "PaxosStart"));
-		ResetLatch(MyLatch);
-		CHECK_FOR_INTERRUPTS();
+		PAXOS_SLEEP(START_LOOK_MS, "PaxosStart");
 	}
 }
 

@@ -52,6 +52,7 @@
 #include "base/error.h"
 #include "base/require.h"
 #include "base/shmem.h"
+#include "base/sleep.h"
 #include "base/version.h"
 
 /* What each version brought stands in protocol.md § 13. */
@@ -149,7 +150,6 @@ paxos_version_in_use(void)
 bool
 paxos_version_reached(int version)
 {
-	static uint32 wait_event = 0;
 	px_usec until = 0;
 	bool heard;
 
@@ -159,10 +159,7 @@ paxos_version_reached(int version)
 			until = paxos_now_us() + HEARD_WITHIN_US;
 		if (heard || paxos_now_us() >= until)
 			return false;
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, LOOK_MS,
-						 paxos_wait_event(&wait_event, "PaxosVersion"));
-		ResetLatch(MyLatch);
-		CHECK_FOR_INTERRUPTS();
+		PAXOS_SLEEP(LOOK_MS, "PaxosVersion");
 	}
 	return true;
 }

@@ -22,6 +22,7 @@
 #include "utils/timestamp.h"
 
 #include "base/compat.h"
+#include "base/once.h"
 #include "base/shmem.h"
 #include "deadlocks/session.h"
 
@@ -89,11 +90,7 @@ clear_entry(int code, Datum arg)
 static Entry *
 my_entry(void)
 {
-	static bool registered = false;
-
-	if (!registered)
-		on_shmem_exit(clear_entry, 0);
-	registered = true;
+	PAXOS_ONCE(on_shmem_exit(clear_entry, 0));
 	return &entries[PaxosMyProcNumber()];
 }
 

@@ -27,6 +27,7 @@
 #include "base/error.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sleep.h"
 #include "command/command.h"
 #include "core/px_ahead.h"
 #include "core/px_value.h"
@@ -83,7 +84,6 @@ paxos_ahead_find(px_slot slot, px_entry *entry)
 static bool
 await_chosen(const px_entry *entry)
 {
-	static uint32 wait_event = 0;
 	px_usec deadline = paxos_now_us() + (px_usec) paxos_election_timeout_ms * 1000 / 2;
 
 	for (;;)
@@ -94,11 +94,7 @@ await_chosen(const px_entry *entry)
 
 		if (step != PX_AHEAD_WAIT)
 			return step == PX_AHEAD_COMPARE;
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH,
-						 (long) ((deadline - now) / 1000) + 1,
-						 paxos_wait_event(&wait_event, "PaxosLearnerAhead"));
-		ResetLatch(MyLatch);
-		CHECK_FOR_INTERRUPTS();
+		PAXOS_SLEEP((long) ((deadline - now) / 1000) + 1, "PaxosLearnerAhead");
 	}
 }
 

@@ -60,6 +60,7 @@
 #include "base/idle_node.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sleep.h"
 #include "base/stand_aside.h"
 #include "ddl/origin/propagate.h"
 #include "feed/change_wait.h"
@@ -295,12 +296,7 @@ apply_transaction(px_slot first, px_slot last, bool careful, px_value_view *judg
 static void
 wait_for_session(long ms)
 {
-	static uint32 wait_event = 0;
-
-	(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, ms,
-					 paxos_wait_event(&wait_event, "PaxosLearnerTurn"));
-	ResetLatch(MyLatch);
-	CHECK_FOR_INTERRUPTS();
+	PAXOS_SLEEP(ms, "PaxosLearnerTurn");
 }
 
 /*

@@ -31,6 +31,7 @@
 #include "base/clusters.h"
 #include "base/compat.h"
 #include "base/shmem.h"
+#include "base/sleep.h"
 #include "base/text_digest.h"
 #include "leases/lock_wait.h"
 
@@ -188,18 +189,13 @@ paxos_lock_wait_leave(void)
 bool
 paxos_lock_wait_wait(px_usec deadline)
 {
-	static uint32 wait_event = 0;
 	Waiter *me = &lines->waiters[PaxosMyProcNumber()];
 	px_usec now;
 	bool called;
 
 	while (!me->called && (now = paxos_now_us()) < deadline)
 	{
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH,
-						 (long) ((deadline - now) / 1000 + 1),
-						 paxos_wait_event(&wait_event, "PaxosLock"));
-		ResetLatch(MyLatch);
-		CHECK_FOR_INTERRUPTS();
+		PAXOS_SLEEP((long) ((deadline - now) / 1000 + 1), "PaxosLock");
 	}
 	called = me->called;
 	me->called = false;

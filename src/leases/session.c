@@ -45,10 +45,12 @@
 #include "base/compat.h"
 #include "base/early_exit.h"
 #include "base/error.h"
+#include "base/once.h"
 #include "base/own_scan.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sleep.h"
 #include "command/result.h"
 #include "ddl/origin/members.h"
 #include "keyed/functions.h"
@@ -172,7 +174,6 @@ paxos_session_may_wait(const char *function)
 static bool
 keeper_runs(void)
 {
-	static uint32 wait_event = 0;
 	px_usec until = paxos_now_us() + KEEPER_WITHIN_US;
 
 	for (;;)
@@ -184,10 +185,7 @@ keeper_runs(void)
 		LWLockRelease(paxos_keeper_lock);
 		if (runs || paxos_now_us() >= until)
 			return runs;
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, LOOK_MS,
-						 paxos_wait_event(&wait_event, "PaxosStart"));
-		ResetLatch(MyLatch);
-		CHECK_FOR_INTERRUPTS();
+		PAXOS_SLEEP(LOOK_MS, "PaxosStart");
 	}
 }
 
@@ -463,7 +461,6 @@ need_privilege(void)
 static void
 wait_for_backlog(const PaxosSessionRow *row, Oid login)
 {
-	static uint32 wait_event = 0;
 	px_usec until =
 		paxos_now_us() + px_max64(KEEPER_WITHIN_US, (px_usec) paxos_statement_timeout_ms * 1000);
 
@@ -473,10 +470,7 @@ wait_for_backlog(const PaxosSessionRow *row, Oid login)
 	{
 		if (paxos_statement_timeout_ms != 0 && paxos_now_us() > until)
 			paxos_kept_refuse(row);
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, LOOK_MS,
-						 paxos_wait_event(&wait_event, "PaxosLock"));
-		ResetLatch(MyLatch);
-		CHECK_FOR_INTERRUPTS();
+		PAXOS_SLEEP(LOOK_MS, "PaxosLock");
 	}
 }
 
@@ -495,7 +489,6 @@ login_role(void)
 static int64
 open_connections(int64 *which, px_usec ttl_us, const char *label, bool disconnects, Submit submit)
 {
-	static bool watching = false;
 	PaxosSessionRow row = {.id = new_number(),
 						   .node = paxos_shared->node_id,
 						   .connection = true,
@@ -503,9 +496,7 @@ open_connections(int64 *which, px_usec ttl_us, const char *label, bool disconnec
 						   .role = which == &own_for_locks ? login_role() : GetOuterUserId()};
 
 	paxos_deadline_prepare();
-	if (!watching)
-		paxos_at_early_exit(at_exit);
-	watching = true;
+	PAXOS_ONCE(paxos_at_early_exit(at_exit));
 	look_after_client(ttl_us);
 	wait_for_backlog(&row, login_role());
 	paxos_kept_begin(&row, login_role(), disconnects);

@@ -19,6 +19,7 @@
 #include "utils/memutils.h"
 
 #include "base/clusters.h"
+#include "base/once.h"
 #include "leases/sweep_jobs.h"
 
 #define MAX_SWEEPERS 4
@@ -116,13 +117,10 @@ register_worker(Sweeper *sweeper, const char *role)
 bool
 paxos_sweep_job_start(Oid owner, const int64 *sessions, int n, bool singly, bool urgent)
 {
-	static bool registered = false;
 	const char *role = OidIsValid(owner) ? GetUserNameFromId(owner, true) : NULL;
 	Sweeper sweeper = {0};
 
-	if (!registered)
-		before_shmem_exit(stop_at_exit, (Datum) 0);
-	registered = true;
+	PAXOS_ONCE(before_shmem_exit(stop_at_exit, (Datum) 0));
 	if (n_sweepers < MAX_SWEEPERS)
 	{
 		sweeper.segment = dsm_create(sizeof(PaxosSweepJob), 0);

@@ -26,6 +26,7 @@
 #include "utils/wait_event.h"
 
 #include "base/compat.h"
+#include "base/once.h"
 #include "base/shmem.h"
 #include "net/connection.h"
 #include "net/login.h"
@@ -52,7 +53,6 @@ struct PaxosConn
 };
 
 static PaxosConn *open_conns = NULL;
-static bool callback_registered = false;
 static uint32 connect_event = 0;
 static uint32 exec_event = 0;
 
@@ -249,11 +249,7 @@ paxos_conn_connect(const char *conninfo, const char *application_name, int timeo
 {
 	PaxosConn *c;
 
-	if (!callback_registered)
-	{
-		RegisterXactCallback(xact_callback, NULL);
-		callback_registered = true;
-	}
+	PAXOS_ONCE(RegisterXactCallback(xact_callback, NULL));
 
 	c = MemoryContextAllocZero(TopMemoryContext, sizeof(PaxosConn));
 	c->next = open_conns;

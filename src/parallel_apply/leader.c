@@ -29,6 +29,7 @@
 #include "acceptor/log.h"
 #include "base/clusters.h"
 #include "base/compat.h"
+#include "base/once.h"
 #include "base/shmem.h"
 #include "command/command.h"
 #include "learner/state.h"
@@ -87,15 +88,12 @@ end_all_at_exit(int code, Datum arg)
 static void
 start_worker(PaxosJob *job)
 {
-	static bool registered = false;
 	PaxosWorkerArgument argument = {paxos_cluster, (int) (job - paxos_jobs), job->serial};
 	BackgroundWorker worker = {0};
 	MemoryContext old;
 	bool started;
 
-	if (!registered)
-		before_shmem_exit(end_all_at_exit, (Datum) 0);
-	registered = true;
+	PAXOS_ONCE(before_shmem_exit(end_all_at_exit, (Datum) 0));
 
 	worker.bgw_flags = BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION;
 	worker.bgw_start_time = BgWorkerStart_RecoveryFinished;

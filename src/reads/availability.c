@@ -24,6 +24,7 @@
 #include "base/idle_node.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sleep.h"
 #include "ddl/origin/propagate.h"
 #include "net/connection.h"
 #include "reads/availability.h"
@@ -93,7 +94,6 @@ end_of_grace(void)
 bool
 paxos_try_catch_up(void)
 {
-	static uint32 wait_event = 0;
 	px_usec deadline;
 
 	if (!in_cluster_database())
@@ -102,10 +102,7 @@ paxos_try_catch_up(void)
 	while (!paxos_witness && paxos_membership_here() == PAXOS_NO_DATABASE &&
 		   paxos_now_us() < deadline)
 	{
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, START_POLL_MS,
-						 paxos_wait_event(&wait_event, "PaxosStart"));
-		ResetLatch(MyLatch);
-		CHECK_FOR_INTERRUPTS();
+		PAXOS_SLEEP(START_POLL_MS, "PaxosStart");
 	}
 	if (!is_member_with_tables() || paxos_now_us() >= deadline)
 		return false;

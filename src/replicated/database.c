@@ -26,6 +26,7 @@
 
 #include "base/error.h"
 #include "base/invalidation.h"
+#include "base/once.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "core/px_table.h"
@@ -76,11 +77,7 @@ count_rows(Oid relid, Snapshot snapshot)
 static int
 current_rows(void)
 {
-	static bool registered = false;
-
-	if (!registered)
-		paxos_register_relcache_callback(invalidate);
-	registered = true;
+	PAXOS_ONCE(paxos_register_relcache_callback(invalidate));
 	while (loaded_at != invalidations)
 	{
 		uint64 began_at = invalidations;

@@ -20,6 +20,7 @@
 #include "storage/shmem.h"
 
 #include "base/clusters.h"
+#include "base/once.h"
 #include "base/settings.h"
 #include "feed/catalog.h"
 #include "feed/kv_version.h"
@@ -95,11 +96,7 @@ at_transaction_end(XactEvent event, void *arg)
 void
 paxos_turn_commits(px_slot slot)
 {
-	static bool watching = false;
-
-	if (!watching)
-		RegisterXactCallback(at_transaction_end, NULL);
-	watching = true;
+	PAXOS_ONCE(RegisterXactCallback(at_transaction_end, NULL));
 	committing = slot;
 }
 

@@ -36,6 +36,7 @@
 #include "base/compat.h"
 #include "base/digest.h"
 #include "base/invalidation.h"
+#include "base/once.h"
 #include "base/version.h"
 #include "ddl/catalog/stored_tree.h"
 #include "row_locks/lock_key.h"
@@ -101,11 +102,7 @@ invalidate(Datum arg, Oid relid)
 static void
 make_context(void)
 {
-	static bool registered = false;
-
-	if (!registered)
-		paxos_register_relcache_callback(invalidate);
-	registered = true;
+	PAXOS_ONCE(paxos_register_relcache_callback(invalidate));
 	context = TopTransactionContext;
 	context_gone.func = forget_all;
 	MemoryContextRegisterResetCallback(context, &context_gone);

@@ -42,6 +42,7 @@
 
 #include "acceptor/lock.h"
 #include "base/compat.h"
+#include "base/once.h"
 #include "base/secret_hash.h"
 #include "row_locks/locking_clause.h"
 #include "row_locks/queue.h"
@@ -162,13 +163,10 @@ lock_number(Oid relid, uint64 key)
 static void
 take_lock(uint64 number)
 {
-	static bool registered = false;
 	ResourceOwner caller = CurrentResourceOwner;
 	Held lock = {.taken_in = GetCurrentSubTransactionId(), .owner = CurTransactionResourceOwner};
 
-	if (!registered)
-		RegisterXactCallback(forget_held, NULL);
-	registered = true;
+	PAXOS_ONCE(RegisterXactCallback(forget_held, NULL));
 	SET_LOCKTAG_ADVISORY(lock.tag, MyDatabaseId, (uint32) (number >> 32), (uint32) number,
 						 PAXOS_LOCK_ROW);
 	CurrentResourceOwner = lock.owner;

@@ -29,6 +29,7 @@
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sleep.h"
 #include "session/fitness.h"
 #include "session/running_command.h"
 #include "session/wait.h"
@@ -174,17 +175,6 @@ paxos_fitness_check(px_usec began)
 			 "Retry the transaction on another node.  See paxos_health() and paxos.members on this one.")));
 }
 
-static void
-sleep_briefly(void)
-{
-	static uint32 wait_event = 0;
-
-	(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, POLL_MS,
-					 paxos_wait_event(&wait_event, "PaxosFitness"));
-	ResetLatch(MyLatch);
-	CHECK_FOR_INTERRUPTS();
-}
-
 void
 paxos_fitness_require(void)
 {
@@ -192,7 +182,7 @@ paxos_fitness_require(void)
 
 	paxos_fitness_want();
 	while (!paxos_fitness_check(began))
-		sleep_briefly();
+		PAXOS_SLEEP(POLL_MS, "PaxosFitness");
 }
 
 bool
@@ -204,7 +194,7 @@ paxos_fitness_await(px_usec grace_us)
 
 		if (px_is_fit(own.grade) || paxos_now_us() >= own.since + grace_us)
 			return px_is_fit(own.grade);
-		sleep_briefly();
+		PAXOS_SLEEP(POLL_MS, "PaxosFitness");
 	}
 }
 

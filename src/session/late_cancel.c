@@ -26,6 +26,7 @@
 #include "tcop/pquery.h"
 #include "utils/timeout.h"
 
+#include "base/once.h"
 #include "session/doomed.h"
 #include "session/late_cancel.h"
 
@@ -86,11 +87,7 @@ drop_expired_timeout(XactEvent event, void *arg)
 void
 paxos_cancel_resume(void)
 {
-	static bool registered = false;
-
-	if (!registered)
-		RegisterXactCallback(drop_expired_timeout, NULL);
-	registered = true;
+	PAXOS_ONCE(RegisterXactCallback(drop_expired_timeout, NULL));
 	if (timer == MAX_TIMEOUTS || !get_timeout_active(timer))
 		return;
 	disable_timeout(timer, false);

@@ -26,6 +26,7 @@
 #include "utils/syscache.h"
 
 #include "base/compat.h"
+#include "base/once.h"
 #include "command/command.h"
 #include "command/compress.h"
 #include "command/kept_value.h"
@@ -73,7 +74,6 @@ count_change(Datum arg, int cache, uint32 hash)
 static bool
 is_origin_only(Oid type)
 {
-	static bool registered = false;
 	static struct
 	{
 		Oid type;
@@ -83,9 +83,7 @@ is_origin_only(Oid type)
 	} known[16];
 	int i = (int) (type % lengthof(known));
 
-	if (!registered)
-		CacheRegisterSyscacheCallback(CONSTROID, count_change, (Datum) 0);
-	registered = true;
+	PAXOS_ONCE(CacheRegisterSyscacheCallback(CONSTROID, count_change, (Datum) 0));
 	while (known[i].type != type || known[i].asked_in != PaxosMyTransaction() ||
 		   known[i].asked_at != constraint_changes)
 	{

@@ -22,6 +22,7 @@
 
 #include "base/clusters.h"
 #include "base/compat.h"
+#include "base/once.h"
 #include "base/shmem.h"
 #include "session/wait_state.h"
 
@@ -109,15 +110,10 @@ at_subtransaction_end(SubXactEvent event, SubTransactionId mine, SubTransactionI
 bool
 paxos_waits_begin(PaxosWaitKind kind, int64 subject)
 {
-	static bool installed = false;
 	Entry *e = &entries[PaxosMyProcNumber()];
 
-	if (!installed)
-	{
-		RegisterXactCallback(at_transaction_end, NULL);
-		RegisterSubXactCallback(at_subtransaction_end, NULL);
-		installed = true;
-	}
+	PAXOS_ONCE(RegisterXactCallback(at_transaction_end, NULL));
+	PAXOS_ONCE(RegisterSubXactCallback(at_subtransaction_end, NULL));
 	if (pg_atomic_read_u32(&e->kind) != PAXOS_WAIT_NONE)
 		return false;
 	pg_atomic_write_u64(&e->since, (uint64) GetCurrentTimestamp());

@@ -23,6 +23,7 @@
 #include "storage/ipc.h"
 #include "utils/memutils.h"
 
+#include "base/once.h"
 #include "writeset/answer.h"
 #include "writeset/commit.h"
 
@@ -139,14 +140,11 @@ static const PQcommMethods holding = {
 void
 paxos_answer_hold(void)
 {
-	static bool watching = false;
 	MemoryContext old = MemoryContextSwitchTo(TopMemoryContext);
 
 	if (state != ANSWER_SENT)
 		send_held();
-	if (!watching)
-		on_proc_exit(at_exit, (Datum) 0);
-	watching = true;
+	PAXOS_ONCE(on_proc_exit(at_exit, (Datum) 0));
 	initStringInfo(&held);
 	MemoryContextSwitchTo(old);
 	to_client = PqCommMethods;

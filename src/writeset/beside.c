@@ -26,6 +26,7 @@
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 
+#include "base/once.h"
 #include "base/utility.h"
 #include "tables/table.h"
 #include "writeset/beside.h"
@@ -152,15 +153,12 @@ can_wait(Node *parse)
 static void
 note_sequence(RangeVar *rv)
 {
-	static bool watching = false;
 	Oid relid = RangeVarGetRelid(rv, NoLock, true);
 	MemoryContext old;
 
 	if (!OidIsValid(relid) || paxos_is_temporary_relation(relid))
 		return;
-	if (!watching)
-		RegisterXactCallback(at_transaction_end, NULL);
-	watching = true;
+	PAXOS_ONCE(RegisterXactCallback(at_transaction_end, NULL));
 	old = MemoryContextSwitchTo(TopTransactionContext);
 	sequences = list_append_unique_oid(sequences, relid);
 	MemoryContextSwitchTo(old);

@@ -17,6 +17,7 @@
 #include "utils/resowner.h"
 
 #include "base/compat.h"
+#include "base/once.h"
 #include "writeset/cursor_locks.h"
 
 typedef struct Writer
@@ -54,15 +55,12 @@ at_release(ResourceReleasePhase phase, bool committed, bool top_level, void *arg
 void
 paxos_cursor_locks_note(void)
 {
-	static bool registered = false;
 	MemoryContext caller;
 	Writer *writer;
 
 	if (CurrentResourceOwner == CurTransactionResourceOwner || current_writer() != NULL)
 		return;
-	if (!registered)
-		RegisterResourceReleaseCallback(at_release, NULL);
-	registered = true;
+	PAXOS_ONCE(RegisterResourceReleaseCallback(at_release, NULL));
 	caller = MemoryContextSwitchTo(TopMemoryContext);
 	writer = palloc(sizeof(Writer));
 	*writer = (Writer){CurrentResourceOwner, GetCurrentSubTransactionId()};

@@ -39,6 +39,7 @@
 #include "utils/memutils.h"
 #include "utils/syscache.h"
 
+#include "base/once.h"
 #include "tables/table.h"
 #include "writeset/function_reach.h"
 
@@ -275,16 +276,11 @@ at_invalidation(Datum arg, int cache, uint32 hash)
 bool
 paxos_function_reaches_consensus(Oid function)
 {
-	static bool registered = false;
 	Answer *answer;
 	bool reaches;
 
-	if (!registered)
-	{
-		CacheRegisterSyscacheCallback(PROCOID, at_invalidation, (Datum) 0);
-		CacheRegisterSyscacheCallback(RELOID, at_invalidation, (Datum) 0);
-		registered = true;
-	}
+	PAXOS_ONCE(CacheRegisterSyscacheCallback(PROCOID, at_invalidation, (Datum) 0));
+	PAXOS_ONCE(CacheRegisterSyscacheCallback(RELOID, at_invalidation, (Datum) 0));
 	if (answers == NULL || answers_are_stale)
 	{
 		HASHCTL ctl = {.keysize = sizeof(Oid), .entrysize = sizeof(Answer)};
