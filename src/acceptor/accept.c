@@ -31,6 +31,7 @@
 #include "base/alarm.h"
 #include "base/idle_node.h"
 #include "base/shmem.h"
+#include "base/sql_function.h"
 #include "base/version.h"
 #include "reads/read_lease.h"
 #include "reads/staleness.h"
@@ -253,9 +254,7 @@ paxos_sql_accept_slots(PG_FUNCTION_ARGS)
 	Datum column;
 	bool isnull = false;
 
-	if (PG_ARGISNULL(0))
-		ereport(ERROR,
-				(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("message must not be null")));
+	paxos_require_argument(fcinfo, 0, "message");
 	message = PG_GETARG_BYTEA_PP(0);
 	paxos_require_nonatomic(fcinfo);
 	pq_begintypsend(&answer);

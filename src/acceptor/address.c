@@ -30,6 +30,7 @@
 #include "acceptor/configuration.h"
 #include "acceptor/log.h"
 #include "base/shmem.h"
+#include "base/sql_function.h"
 
 PG_FUNCTION_INFO_V1(paxos_sql_introduce);
 
@@ -62,9 +63,7 @@ paxos_sql_introduce(PG_FUNCTION_ARGS)
 	PQconninfoOption *options;
 	PaxosAddress *a;
 
-	if (PG_ARGISNULL(3))
-		ereport(ERROR,
-				(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("conninfo must not be null")));
+	paxos_require_argument(fcinfo, 3, "conninfo");
 	conninfo = text_to_cstring(PG_GETARG_TEXT_PP(3));
 	if (conninfo[0] == '\0' || strlen(conninfo) >= PX_MAX_CONNINFO)
 		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),

@@ -27,6 +27,7 @@
 #include "base/error.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sql_function.h"
 #include "base/version.h"
 #include "base/worker_settings.h"
 #include "tables/table.h"
@@ -44,9 +45,7 @@ paxos_check_u64(int64 v, const char *name)
 uint64
 paxos_arg_u64(FunctionCallInfo fcinfo, int n, const char *name)
 {
-	if (PG_ARGISNULL(n))
-		ereport(ERROR,
-				(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("%s must not be null", name)));
+	paxos_require_argument(fcinfo, n, name);
 	return paxos_check_u64(PG_GETARG_INT64(n), name);
 }
 
@@ -59,9 +58,7 @@ paxos_arg_bytes_array(FunctionCallInfo fcinfo, int n, const char *name, int max,
 	bool *nulls;
 	int count;
 
-	if (PG_ARGISNULL(n))
-		ereport(ERROR,
-				(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("%s must not be null", name)));
+	paxos_require_argument(fcinfo, n, name);
 	array = PG_GETARG_ARRAYTYPE_P(n);
 	if (ARR_NDIM(array) > 1 || ARR_ELEMTYPE(array) != BYTEAOID || array_contains_nulls(array))
 		ereport(ERROR, (errcode(ERRCODE_ARRAY_SUBSCRIPT_ERROR),
@@ -229,8 +226,7 @@ paxos_check_sender(const pg_uuid_t *cluster, int32 version, int32 sender, bool *
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("this node belongs to another cluster"),
 				 errdetail("The peer belongs to cluster %s, but this node belongs to cluster %s.",
-						   DatumGetCString(DirectFunctionCall1(uuid_out, UUIDPGetDatum(cluster))),
-						   DatumGetCString(DirectFunctionCall1(uuid_out, UUIDPGetDatum(&own))))));
+						   paxos_uuid_text(cluster), paxos_uuid_text(&own))));
 	if (membership == PAXOS_FORMING)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -273,7 +269,7 @@ paxos_caller_arguments(char **cluster, char **version, char **sender)
 	id = paxos_shared->cluster_id;
 	self = paxos_shared->node_id;
 	LWLockRelease(paxos_identity_lock);
-	*cluster = DatumGetCString(DirectFunctionCall1(uuid_out, UUIDPGetDatum(&id)));
+	*cluster = paxos_uuid_text(&id);
 	*version = psprintf("%d", paxos_version_in_use());
 	*sender = psprintf("%u", self);
 	return self;

@@ -24,6 +24,7 @@
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/indexing.h"
+#include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
@@ -206,10 +207,8 @@ paxos_configuration_write(px_slot position, px_ballot ballot, px_bytes value, bo
 	HeapTuple fresh;
 	Datum values[CONFIG_COLUMNS];
 	bool nulls[CONFIG_COLUMNS] = {false};
-	bytea *bytes = palloc(VARHDRSZ + value.len);
+	bytea *bytes = cstring_to_text_with_len((const char *) value.data, (int) value.len);
 
-	SET_VARSIZE(bytes, VARHDRSZ + value.len);
-	memcpy(VARDATA(bytes), value.data, value.len);
 	values[CONFIG_SLOT - 1] = Int64GetDatum((int64) position);
 	values[CONFIG_BALLOT - 1] = Int64GetDatum((int64) ballot);
 	values[CONFIG_VALUE - 1] = PointerGetDatum(bytes);

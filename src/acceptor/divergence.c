@@ -37,6 +37,7 @@
 #include "acceptor/failure_report.h"
 #include "base/alarm.h"
 #include "base/shmem.h"
+#include "base/sql_function.h"
 
 PG_FUNCTION_INFO_V1(paxos_sql_compare_digests);
 
@@ -101,15 +102,12 @@ paxos_sql_compare_digests(PG_FUNCTION_ARGS)
 	bool *isnull;
 	int n;
 	PaxosComparison c = {0};
-	TupleDesc desc;
 	Datum values[3];
 	bool nulls[3] = {false};
 
 	(void) paxos_peer_check(fcinfo, NULL);
 	first = paxos_arg_u64(fcinfo, 3, "first_slot");
-	if (PG_ARGISNULL(4))
-		ereport(ERROR,
-				(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("digests must not be null")));
+	paxos_require_argument(fcinfo, 4, "digests");
 	array = PG_GETARG_ARRAYTYPE_P(4);
 	if (ARR_NDIM(array) > 1 || array_contains_nulls(array) ||
 		ArrayGetNItems(ARR_NDIM(array), ARR_DIMS(array)) > PAXOS_DIGESTS)
@@ -117,8 +115,6 @@ paxos_sql_compare_digests(PG_FUNCTION_ARGS)
 						errmsg("digests must be a one-dimensional array of at most %d elements",
 							   PAXOS_DIGESTS)));
 	deconstruct_array(array, INT8OID, 8, FLOAT8PASSBYVAL, TYPALIGN_DOUBLE, &theirs, &isnull, &n);
-	if (get_call_result_type(fcinfo, NULL, &desc) != TYPEFUNC_COMPOSITE)
-		elog(ERROR, "return type must be a row type");
 
 	LWLockAcquire(paxos_integrity_lock, LW_SHARED);
 	for (int i = 0; i < n && c.differs == 0; i++)
@@ -138,7 +134,7 @@ paxos_sql_compare_digests(PG_FUNCTION_ARGS)
 	values[0] = Int32GetDatum((int32) c.compared);
 	values[1] = Int64GetDatum((int64) c.agreed);
 	values[2] = Int64GetDatum((int64) c.differs);
-	PG_RETURN_DATUM(HeapTupleGetDatum(heap_form_tuple(BlessTupleDesc(desc), values, nulls)));
+	PG_RETURN_DATUM(paxos_result_row(fcinfo, values, nulls));
 }
 
 void

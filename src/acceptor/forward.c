@@ -24,6 +24,7 @@
 #include "acceptor/log.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sql_function.h"
 #include "session/queue.h"
 
 PG_FUNCTION_INFO_V1(paxos_sql_forward_batches);
@@ -102,9 +103,7 @@ paxos_sql_forward_batches(PG_FUNCTION_ARGS)
 	bytea *message;
 	StringInfoData answer;
 
-	if (PG_ARGISNULL(0))
-		ereport(ERROR,
-				(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("message must not be null")));
+	paxos_require_argument(fcinfo, 0, "message");
 	message = PG_GETARG_BYTEA_PP(0);
 	pq_begintypsend(&answer);
 	answer_message(VARDATA_ANY(message), (int) VARSIZE_ANY_EXHDR(message), &answer);

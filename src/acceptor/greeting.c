@@ -36,6 +36,7 @@
 #include "base/alarm.h"
 #include "base/error.h"
 #include "base/shmem.h"
+#include "base/sql_function.h"
 #include "base/version.h"
 
 PG_FUNCTION_INFO_V1(paxos_sql_greet);
@@ -173,34 +174,23 @@ paxos_sql_greet(PG_FUNCTION_ARGS)
 	PaxosMemory of_us;
 	PaxosMemory of_them;
 	px_welcome welcome;
-	TupleDesc desc;
 	Datum values[5];
 	bool nulls[5] = {false};
 
 	of_us.incarnation = paxos_arg_u64(fcinfo, 5, "remembered_incarnation");
 	of_us.promised = paxos_arg_u64(fcinfo, 6, "remembered_promised");
 	of_us.accepted = paxos_arg_u64(fcinfo, 7, "remembered_accepted");
-	if (of_us.promised != 0 &&
-		(px_ballot_round(of_us.promised) == 0 || px_ballot_round(of_us.promised) > PX_MAX_ROUND ||
-		 px_ballot_node(of_us.promised) == 0))
-		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-						errmsg("%s is not a valid ballot", "remembered_promised")));
-	if (get_call_result_type(fcinfo, NULL, &desc) != TYPEFUNC_COMPOSITE)
-		elog(ERROR, "return type must be a row type");
+	(void) paxos_check_ballot(of_us.promised, "remembered_promised");
 
 	/*
 	 * A server that left its cluster and came back answers under its old address
 	 * as another node: what is remembered of the old one is not about it.
 	 */
-	if (PG_ARGISNULL(8))
-		ereport(ERROR,
-				(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("receiver must not be null")));
+	paxos_require_argument(fcinfo, 8, "receiver");
 	if (PG_GETARG_INT32(8) != paxos_shared->node_id)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 						errmsg("this is node %u", paxos_shared->node_id)));
-	if (PG_ARGISNULL(9))
-		ereport(ERROR,
-				(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("%s must not be null", "speaks")));
+	paxos_require_argument(fcinfo, 9, "speaks");
 	if (PG_GETARG_INT32(9) < PG_GETARG_INT32(1))
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
@@ -244,7 +234,7 @@ paxos_sql_greet(PG_FUNCTION_ARGS)
 	values[2] = Int64GetDatum((int64) of_them.promised);
 	values[3] = Int64GetDatum((int64) of_them.accepted);
 	values[4] = Int32GetDatum(paxos_protocol_max);
-	PG_RETURN_DATUM(HeapTupleGetDatum(heap_form_tuple(BlessTupleDesc(desc), values, nulls)));
+	PG_RETURN_DATUM(paxos_result_row(fcinfo, values, nulls));
 }
 
 /* paxos.is_instance(instance): is this the very server that asks? */

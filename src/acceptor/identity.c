@@ -97,6 +97,7 @@
 #include "base/once.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sql_function.h"
 #include "net/connection.h"
 
 PG_FUNCTION_INFO_V1(paxos_trust_node);
@@ -143,12 +144,6 @@ first_line(const char *path, char *line, Size size)
 	return true;
 }
 
-static char *
-cluster_text(const PaxosNodeRow *row)
-{
-	return DatumGetCString(DirectFunctionCall1(uuid_out, UUIDPGetDatum(&row->cluster_id)));
-}
-
 /* Under which names this node has them, or will have them. */
 static void
 find_files(const PaxosNodeRow *row)
@@ -160,7 +155,7 @@ find_files(const PaxosNodeRow *row)
 	snprintf(numbered, sizeof(numbered), "paxos_ext.node.%u", MyDatabaseId);
 	if (access(numbered, F_OK) == 0 ||
 		(paxos_n_clusters > 1 && (!first_line("paxos_ext.node", line, sizeof(line)) ||
-								  strstr(line, cluster_text(row)) == NULL)))
+								  strstr(line, paxos_uuid_text(&row->cluster_id)) == NULL)))
 		snprintf(number, sizeof(number), ".%u", MyDatabaseId);
 	snprintf(sentinel_file, sizeof(sentinel_file), "paxos_ext.node%s", number);
 	snprintf(sentinel_new, sizeof(sentinel_new), "paxos_ext.node%s.new", number);
@@ -199,7 +194,7 @@ sentinel_text(const PaxosNodeRow *row, char *text)
 	snprintf(text, SENTINEL_BYTES,
 			 "cluster %s, node %u, incarnation " UINT64_FORMAT
 			 "\npaxos_ext knows by this file that its data directory is no copy\n",
-			 cluster_text(row), row->node_id, row->incarnation);
+			 paxos_uuid_text(&row->cluster_id), row->node_id, row->incarnation);
 }
 
 /*

@@ -40,6 +40,7 @@
 #include "access/xact.h"
 #include "catalog/index.h"
 #include "catalog/indexing.h"
+#include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
@@ -124,11 +125,10 @@ tuple_of_entry(const px_entry *entry, TupleDesc desc)
 {
 	Datum values[PAXOS_LOG_COLUMNS];
 	bool nulls[PAXOS_LOG_COLUMNS] = {false};
-	bytea *value = palloc(VARHDRSZ + entry->value.len);
+	bytea *value =
+		cstring_to_text_with_len((const char *) entry->value.data, (int) entry->value.len);
 	HeapTuple tuple;
 
-	SET_VARSIZE(value, VARHDRSZ + entry->value.len);
-	memcpy(VARDATA(value), entry->value.data, entry->value.len);
 	values[PAXOS_LOG_SLOT - 1] = Int64GetDatum((int64) entry->slot);
 	values[PAXOS_LOG_BALLOT - 1] = Int64GetDatum((int64) entry->ballot);
 	values[PAXOS_LOG_CHOSEN - 1] = BoolGetDatum(entry->chosen);

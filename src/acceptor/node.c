@@ -53,6 +53,7 @@
 #include "base/error.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sql_function.h"
 #include "replicated/watermark.h"
 #include "session/queue.h"
 #include "tables/table.h"
@@ -280,9 +281,7 @@ paxos_node_load(void)
 			ereport(LOG, (errmsg("paxos: this node may not vote"), errdetail("%s.", why)));
 		else if (standing >= PAXOS_FORMING)
 			ereport(LOG, (errmsg("paxos: this is node %u of cluster %s: %s", row.node_id,
-								 DatumGetCString(
-									 DirectFunctionCall1(uuid_out, UUIDPGetDatum(&row.cluster_id))),
-								 standing_names[standing])));
+								 paxos_uuid_text(&row.cluster_id), standing_names[standing])));
 		else if (previous >= PAXOS_FORMING)
 			ereport(LOG, (errmsg("paxos: this node is no longer in a cluster: %s",
 								 standing_names[standing])));

@@ -15,6 +15,7 @@
 #include "executor/spi.h"
 #include "funcapi.h"
 #include "utils/array.h"
+#include "utils/builtins.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
@@ -29,6 +30,7 @@
 #include "base/alarm.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sql_function.h"
 #include "base/version.h"
 #include "reads/staleness.h"
 #include "session/wait_state.h"
@@ -50,9 +52,7 @@ PG_FUNCTION_INFO_V1(paxos_sql_forward);
 static bool
 arg_bool(FunctionCallInfo fcinfo, int n, const char *name)
 {
-	if (PG_ARGISNULL(n))
-		ereport(ERROR,
-				(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("%s must not be null", name)));
+	paxos_require_argument(fcinfo, n, name);
 	return PG_GETARG_BOOL(n);
 }
 
@@ -133,10 +133,9 @@ promise_row(const px_promise *reply, const px_entry *entries, int n, px_slot las
 
 	for (int i = 0; i < n; i++)
 	{
-		bytea *v = palloc(VARHDRSZ + entries[i].value.len);
+		bytea *v = cstring_to_text_with_len((const char *) entries[i].value.data,
+											(int) entries[i].value.len);
 
-		SET_VARSIZE(v, VARHDRSZ + entries[i].value.len);
-		memcpy(VARDATA(v), entries[i].value.data, entries[i].value.len);
 		slots[i] = Int64GetDatum((int64) entries[i].slot);
 		ballots[i] = Int64GetDatum((int64) entries[i].ballot);
 		chosens[i] = BoolGetDatum(entries[i].chosen);

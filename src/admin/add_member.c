@@ -36,6 +36,7 @@
 #include "base/error.h"
 #include "base/node_connections.h"
 #include "base/shmem.h"
+#include "base/sql_function.h"
 #include "base/version.h"
 #include "net/connection.h"
 #include "tables/table.h"

@@ -30,6 +30,7 @@
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sql_function.h"
 #include "net/connection.h"
 
 PG_FUNCTION_INFO_V1(paxos_member_reports);

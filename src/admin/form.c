@@ -61,6 +61,7 @@
 #include "base/error.h"
 #include "base/shmem.h"
 #include "base/sleep.h"
+#include "base/sql_function.h"
 #include "base/version.h"
 #include "net/connection.h"
 

@@ -15,6 +15,7 @@
 #include "storage/lock.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
+#include "utils/fmgroids.h"
 #include "utils/snapmgr.h"
 #include "utils/uuid.h"
 
@@ -33,6 +34,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/sleep.h"
+#include "base/sql_function.h"
 #include "base/version.h"
 #include "net/connection.h"
 #include "roles/replicated.h"
@@ -48,23 +50,10 @@ PG_FUNCTION_INFO_V1(paxos_form_begin);
 /* A session that has just failed may hold the lock for a moment longer. */
 #define LOCK_PATIENCE_MS 3000
 
-char *
-paxos_uuid_text(const pg_uuid_t *uuid)
-{
-	return DatumGetCString(DirectFunctionCall1(uuid_out, UUIDPGetDatum(uuid)));
-}
-
 pg_uuid_t
 paxos_random_uuid(void)
 {
-	pg_uuid_t uuid;
-
-	if (!pg_strong_random(uuid.data, UUID_LEN))
-		ereport(ERROR,
-				(errcode(ERRCODE_INTERNAL_ERROR), errmsg("could not generate random values")));
-	uuid.data[6] = (uuid.data[6] & 0x0f) | 0x40;
-	uuid.data[8] = (uuid.data[8] & 0x3f) | 0x80;
-	return uuid;
+	return *DatumGetUUIDP(OidFunctionCall0(F_GEN_RANDOM_UUID));
 }
 
 /*
@@ -110,19 +99,16 @@ paxos_require_forming_lock(void)
 static Datum
 forming_holder(FunctionCallInfo fcinfo, int cluster)
 {
-	TupleDesc desc;
 	pg_uuid_t *attempt = palloc(sizeof(pg_uuid_t));
 	Datum values[2];
 	bool nulls[2] = {false};
 
-	if (get_call_result_type(fcinfo, NULL, &desc) != TYPEFUNC_COMPOSITE)
-		elog(ERROR, "return type must be a row type");
 	LWLockAcquire(paxos_lock_of(cluster, PAXOS_LWLOCK_IDENTITY), LW_SHARED);
 	*attempt = paxos_shared_of(cluster)->form_attempt;
 	values[1] = Int32GetDatum(paxos_shared_of(cluster)->form_index);
 	LWLockRelease(paxos_lock_of(cluster, PAXOS_LWLOCK_IDENTITY));
 	values[0] = UUIDPGetDatum(attempt);
-	return HeapTupleGetDatum(heap_form_tuple(BlessTupleDesc(desc), values, nulls));
+	return paxos_result_row(fcinfo, values, nulls);
 }
 
 /* Another database of this server that the same attempt has locked: two members must not be on one
@@ -216,26 +202,21 @@ paxos_form_identity(PG_FUNCTION_ARGS)
 Datum
 paxos_form_probe(PG_FUNCTION_ARGS)
 {
-	TupleDesc desc;
 	PaxosNodeRow row;
 	PaxosConfiguration c;
 	Datum values[5];
 	bool nulls[5] = {false, false, true, true, true};
 
 	paxos_require_right_place();
-	if (get_call_result_type(fcinfo, NULL, &desc) != TYPEFUNC_COMPOSITE)
-		elog(ERROR, "return type must be a row type");
 
 	values[0] = Int32GetDatum(paxos_protocol_max);
 	values[1] = CStringGetTextDatum("none");
 	PushActiveSnapshot(GetLatestSnapshot());
 	if (paxos_node_row_read(&row) && paxos_configuration_read(&c))
 	{
-		bytea *bytes = palloc(VARHDRSZ + c.value.len);
+		bytea *bytes = cstring_to_text_with_len((const char *) c.value.data, (int) c.value.len);
 		pg_uuid_t *cluster = palloc(sizeof(pg_uuid_t));
 
-		SET_VARSIZE(bytes, VARHDRSZ + c.value.len);
-		memcpy(VARDATA(bytes), c.value.data, c.value.len);
 		*cluster = row.cluster_id;
 		values[1] = CStringGetTextDatum(row.begun ? "member" : "forming");
 		values[2] = UUIDPGetDatum(cluster);
@@ -244,7 +225,7 @@ paxos_form_probe(PG_FUNCTION_ARGS)
 		nulls[2] = nulls[3] = nulls[4] = false;
 	}
 	PopActiveSnapshot();
-	return HeapTupleGetDatum(heap_form_tuple(BlessTupleDesc(desc), values, nulls));
+	return paxos_result_row(fcinfo, values, nulls);
 }
 
 int

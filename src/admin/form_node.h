@@ -13,7 +13,6 @@
 #define PAXOS_FORM_TIMEOUT_MS 10000
 
 extern pg_uuid_t paxos_random_uuid(void);
-extern char *paxos_uuid_text(const pg_uuid_t *uuid);
 
 /* This session holds the forming lock of this server, or an error. */
 extern void paxos_require_forming_lock(void);

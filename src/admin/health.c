@@ -30,6 +30,7 @@
 #include "base/confidential.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sql_function.h"
 #include "drain/state.h"
 #include "reads/staleness.h"
 #include "session/fitness.h"
@@ -135,13 +136,10 @@ interval_us(const Interval *i)
 static Datum
 answer(FunctionCallInfo fcinfo, bool can_write, bool can_read, const char *why, px_usec behind)
 {
-	TupleDesc desc;
 	Datum values[4];
 	bool nulls[4] = {false};
 	Interval *interval = palloc0(sizeof(Interval));
 
-	if (get_call_result_type(fcinfo, NULL, &desc) != TYPEFUNC_COMPOSITE)
-		elog(ERROR, "return type must be a row type");
 	interval->time = (int64) behind;
 	values[0] = BoolGetDatum(can_write);
 	values[1] = BoolGetDatum(can_read);
@@ -149,7 +147,7 @@ answer(FunctionCallInfo fcinfo, bool can_write, bool can_read, const char *why, 
 	nulls[2] = why == NULL;
 	values[3] = IntervalPGetDatum(interval);
 	nulls[3] = behind == PG_INT64_MAX;
-	return HeapTupleGetDatum(heap_form_tuple(BlessTupleDesc(desc), values, nulls));
+	return paxos_result_row(fcinfo, values, nulls);
 }
 
 /* paxos_health(max_staleness interval, OUT can_write, OUT can_read, OUT why, OUT behind) */

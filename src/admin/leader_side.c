@@ -22,6 +22,7 @@
 #include "admin/member_change.h"
 #include "base/compat.h"
 #include "base/shmem.h"
+#include "base/sql_function.h"
 
 PG_FUNCTION_INFO_V1(paxos_sql_configure);
 PG_FUNCTION_INFO_V1(paxos_sql_transfer);
@@ -128,7 +129,6 @@ ask_proposer(px_slot base, px_bytes value, bool force, int patience_ms, px_slot 
 Datum
 paxos_sql_configure(PG_FUNCTION_ARGS)
 {
-	TupleDesc desc;
 	Datum values[3] = {0};
 	bool nulls[3] = {false, false, true};
 	px_slot base;
@@ -148,8 +148,6 @@ paxos_sql_configure(PG_FUNCTION_ARGS)
 						errmsg("configuration, force and patience_ms must not be null")));
 	bytes = PG_GETARG_BYTEA_PP(4);
 	patience_ms = Max(0, Min(PG_GETARG_INT32(6), 3600 * 1000));
-	if (get_call_result_type(fcinfo, NULL, &desc) != TYPEFUNC_COMPOSITE)
-		elog(ERROR, "return type must be a row type");
 	value.data = (const uint8_t *) VARDATA_ANY(bytes);
 	value.len = VARSIZE_ANY_EXHDR(bytes);
 	memset(&config, 0, sizeof(config));
@@ -172,7 +170,7 @@ paxos_sql_configure(PG_FUNCTION_ARGS)
 		values[2] = CStringGetTextDatum(why_no_majority(&config));
 		nulls[2] = false;
 	}
-	return HeapTupleGetDatum(heap_form_tuple(BlessTupleDesc(desc), values, nulls));
+	return paxos_result_row(fcinfo, values, nulls);
 }
 
 /*
@@ -187,8 +185,7 @@ paxos_sql_transfer(PG_FUNCTION_ARGS)
 	bool leads;
 
 	(void) paxos_peer_check(fcinfo, NULL);
-	if (PG_ARGISNULL(3))
-		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("node must not be null")));
+	paxos_require_argument(fcinfo, 3, "node");
 	node = PG_GETARG_INT32(3);
 	if (node < 0 || node > PG_UINT16_MAX)
 		ereport(ERROR,

@@ -51,6 +51,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/sleep.h"
+#include "base/sql_function.h"
 #include "base/stand_aside.h"
 #include "base/version.h"
 #include "convert/access_method.h"

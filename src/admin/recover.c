@@ -47,6 +47,7 @@
 #include "base/hold_off.h"
 #include "base/own_objects.h"
 #include "base/settings.h"
+#include "base/sql_function.h"
 #include "base/stand_aside.h"
 #include "ddl/trial/trial.h"
 #include "feed/catalog.h"
@@ -174,7 +175,6 @@ change_member(PaxosMember *self, const char *conninfo, const char *name)
 Datum
 paxos_recover_from_majority_loss(PG_FUNCTION_ARGS)
 {
-	TupleDesc desc;
 	PaxosNodeRow row;
 	PaxosConfiguration held;
 	PaxosMember self;
@@ -196,8 +196,6 @@ paxos_recover_from_majority_loss(PG_FUNCTION_ARGS)
 		ereport(ERROR, (errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
 						errmsg("paxos_recover_from_majority_loss() cannot run inside a "
 							   "transaction block")));
-	if (get_call_result_type(fcinfo, NULL, &desc) != TYPEFUNC_COMPOSITE)
-		elog(ERROR, "return type must be a row type");
 
 	/* Nobody changes what is reported from here on. */
 	paxos_hold_off_until_end();
@@ -257,5 +255,5 @@ paxos_recover_from_majority_loss(PG_FUNCTION_ARGS)
 	values[0] = UUIDPGetDatum(cluster);
 	values[1] = Int64GetDatum((int64) applied);
 	values[2] = Int64GetDatum((int64) kept);
-	return HeapTupleGetDatum(heap_form_tuple(BlessTupleDesc(desc), values, nulls));
+	return paxos_result_row(fcinfo, values, nulls);
 }

@@ -43,6 +43,7 @@
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sql_function.h"
 #include "base/version.h"
 #include "command/command.h"
 #include "large_objects/rows.h"
@@ -659,9 +660,7 @@ describe_command(StringInfo out, Oid reader, px_bytes bytes)
 			break;
 	}
 	if (c.has_request_id && OidIsValid(reader) && paxos_role_reads_everything(reader))
-		appendStringInfo(
-			out, " [%s]",
-			DatumGetCString(DirectFunctionCall1(uuid_out, UUIDPGetDatum(&c.request_id))));
+		appendStringInfo(out, " [%s]", paxos_uuid_text(&c.request_id));
 }
 
 /* What a value holds: origin batches, commands, and all of it in words. */

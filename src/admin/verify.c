@@ -54,6 +54,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/sleep.h"
+#include "base/sql_function.h"
 #include "base/version.h"
 #include "command/command.h"
 #include "command/result.h"
@@ -155,8 +156,7 @@ ask_member(const PaxosMember *m, px_slot slot, int64 table_id, px_usec deadline)
 	char *error = NULL;
 	PaxosConn *conn;
 
-	params[0] =
-		DatumGetCString(DirectFunctionCall1(uuid_out, UUIDPGetDatum(&paxos_shared->cluster_id)));
+	params[0] = paxos_uuid_text(&paxos_shared->cluster_id);
 	params[1] = psprintf("%d", paxos_version_with(m->node));
 	params[2] = psprintf("%u", paxos_shared->node_id);
 	params[3] = psprintf(UINT64_FORMAT, slot);
@@ -365,8 +365,7 @@ paxos_verify(PG_FUNCTION_ARGS)
 						errdetail("It would read the other nodes under a snapshot of this node."),
 						errhint("Call it in an autocommit statement.")));
 	paxos_require_member();
-	if (PG_ARGISNULL(0))
-		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("tbl must not be null")));
+	paxos_require_argument(fcinfo, 0, "tbl");
 	relid = PG_GETARG_OID(0);
 	if (get_rel_name(relid) == NULL)
 		paxos_raise_missing_table(relid);

@@ -31,6 +31,7 @@
 #include "base/require.h"
 #include "base/shmem.h"
 #include "base/sleep.h"
+#include "base/sql_function.h"
 #include "indexes/member_calls.h"
 #include "tables/table.h"
 
@@ -128,7 +129,6 @@ paxos_sql_verify_read(PG_FUNCTION_ARGS)
 	Snapshot snapshot = NULL;
 	TableState table = {0};
 	px_slot slot = 0;
-	TupleDesc desc;
 	int64 table_id;
 	uint64 timeout_ms;
 	LOCKTAG tag;
@@ -137,8 +137,6 @@ paxos_sql_verify_read(PG_FUNCTION_ARGS)
 	tag = lock_of_call(fcinfo);
 	table_id = PG_GETARG_INT64(4);
 	timeout_ms = paxos_arg_u64(fcinfo, 5, "timeout_ms");
-	if (get_call_result_type(fcinfo, NULL, &desc) != TYPEFUNC_COMPOSITE)
-		elog(ERROR, "return type must be a row type");
 	if (!PaxosLockHeldByMe(&tag, ExclusiveLock))
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 						errmsg("paxos.verify_prepare() has not been called with this key")));
@@ -172,5 +170,5 @@ paxos_sql_verify_read(PG_FUNCTION_ARGS)
 		values[2] = CStringGetTextDatum(psprintf("%016" PRIx64, (uint64_t) report.digest));
 	}
 	UnregisterSnapshot(snapshot);
-	PG_RETURN_DATUM(HeapTupleGetDatum(heap_form_tuple(BlessTupleDesc(desc), values, nulls)));
+	PG_RETURN_DATUM(paxos_result_row(fcinfo, values, nulls));
 }

@@ -25,6 +25,7 @@
 #include "base/error.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sql_function.h"
 #include "command/command.h"
 #include "ddl/origin/members.h"
 #include "ddl/origin/retry.h"
@@ -89,8 +90,7 @@ paxos_record_changes(PG_FUNCTION_ARGS)
 	int64 table_id;
 
 	paxos_begin_write("paxos_record_changes()");
-	if (PG_ARGISNULL(0))
-		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("table must not be null")));
+	paxos_require_argument(fcinfo, 0, "table");
 	table_id = table_to_record(PG_GETARG_OID(0));
 	op.kind = PAXOS_DDL_RECORD;
 	op.sql =

@@ -18,6 +18,7 @@
 #include "utils/timestamp.h"
 
 #include "base/shmem.h"
+#include "base/sql_function.h"
 #include "feed/catalog.h"
 #include "feed/change_wait.h"
 #include "feed/position.h"
@@ -77,8 +78,7 @@ paxos_wait(PG_FUNCTION_ARGS)
 						"consensus tables"),
 				 errdetail("Other transactions would be blocked during the wait."),
 				 errhint("Call it in an autocommit statement.")));
-	if (PG_ARGISNULL(0))
-		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("table must not be null")));
+	paxos_require_argument(fcinfo, 0, "table");
 	table_id = table_to_watch(PG_GETARG_OID(0));
 	deadline = paxos_now_us() +
 			   (PG_ARGISNULL(2) ? PAXOS_LONGEST_WAIT_US : paxos_wait_us(PG_GETARG_INTERVAL_P(2)));

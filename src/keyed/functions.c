@@ -57,6 +57,7 @@
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sql_function.h"
 #include "command/command.h"
 #include "command/result.h"
 #include "keyed/columns.h"
@@ -322,17 +323,14 @@ op_conditions(PaxosKeyedOp *op, const PaxosApiList *list)
 static Jsonb *
 json_arg(FunctionCallInfo fcinfo, int n, const char *what)
 {
-	if (PG_ARGISNULL(n))
-		ereport(ERROR,
-				(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("%s must not be null", what)));
+	paxos_require_argument(fcinfo, n, what);
 	return PG_GETARG_JSONB_P(n);
 }
 
 static Oid
 table_arg(FunctionCallInfo fcinfo)
 {
-	if (PG_ARGISNULL(0))
-		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("table must not be null")));
+	paxos_require_argument(fcinfo, 0, "table");
 	return PG_GETARG_OID(0);
 }
 
@@ -628,8 +626,7 @@ static void
 kv_begin(FunctionCallInfo fcinfo, const char *function, KvOp *kv)
 {
 	paxos_begin_write(function);
-	if (PG_ARGISNULL(0))
-		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("key must not be null")));
+	paxos_require_argument(fcinfo, 0, "key");
 
 	memset(kv, 0, sizeof(*kv));
 	kv->table = paxos_api_open(paxos_table_relid(PAXOS_KV_TABLE_ID), &kv->rel);
@@ -874,9 +871,7 @@ paxos_outcome(PG_FUNCTION_ARGS)
 
 	memset(nulls, true, sizeof(nulls));
 	paxos_api_begin_read("paxos_outcome()");
-	if (PG_ARGISNULL(0))
-		ereport(ERROR,
-				(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("request_id must not be null")));
+	paxos_require_argument(fcinfo, 0, "request_id");
 	id = PG_GETARG_UUID_P(0);
 
 	paxos_wait_read_index();

@@ -28,6 +28,7 @@
 #include "utils/jsonb.h"
 #include "utils/uuid.h"
 
+#include "base/sql_function.h"
 #include "command/command.h"
 #include "command/result.h"
 #include "keyed/functions.h"
@@ -271,9 +272,7 @@ read_list(FunctionCallInfo fcinfo, int arg, const char *name)
 	ErrorContextCallback callback;
 	Place place = {name, 0};
 
-	if (PG_ARGISNULL(arg))
-		ereport(ERROR,
-				(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("%s must not be null", name)));
+	paxos_require_argument(fcinfo, arg, name);
 	json = PG_GETARG_JSONB_P(arg);
 	if (!JB_ROOT_IS_ARRAY(json) || JB_ROOT_IS_SCALAR(json))
 		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),

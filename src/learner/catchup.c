@@ -37,6 +37,7 @@
 #include "acceptor/transition.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sql_function.h"
 #include "base/version.h"
 #include "learner/catchup.h"
 #include "net/connection.h"
@@ -196,8 +197,7 @@ ask(const PaxosMember *member, px_slot from, px_slot to, px_entry **entries, int
 	*n = 0;
 	if (!connect_to(member, from))
 		return NULL;
-	params[0] =
-		DatumGetCString(DirectFunctionCall1(uuid_out, UUIDPGetDatum(&paxos_shared->cluster_id)));
+	params[0] = paxos_uuid_text(&paxos_shared->cluster_id);
 	params[1] = psprintf("%d", paxos_version_with(member->node));
 	params[2] = psprintf("%u", paxos_shared->node_id);
 	params[3] = psprintf(UINT64_FORMAT, from);

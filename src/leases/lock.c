@@ -19,6 +19,7 @@
 
 #include "base/error.h"
 #include "base/shmem.h"
+#include "base/sql_function.h"
 #include "keyed/functions.h"
 #include "leases/lock_queue.h"
 #include "leases/lock_request.h"
@@ -62,8 +63,7 @@ paxos_lock(PG_FUNCTION_ARGS)
 	px_usec deadline = paxos_now_us() + wait;
 
 	paxos_session_may_wait("paxos_lock()");
-	if (PG_ARGISNULL(0))
-		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("name must not be null")));
+	paxos_require_argument(fcinfo, 0, "name");
 	place->name = paxos_api_cstring(PG_GETARG_TEXT_PP(0));
 	if (strlen(place->name) > LONGEST_NAME)
 		ereport(

@@ -51,6 +51,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/sleep.h"
+#include "base/sql_function.h"
 #include "command/result.h"
 #include "ddl/origin/members.h"
 #include "keyed/functions.h"
@@ -704,15 +705,6 @@ ttl_argument(FunctionCallInfo fcinfo, int arg)
 	return us / 1000 * 1000;
 }
 
-static int64
-session_argument(FunctionCallInfo fcinfo, int arg)
-{
-	if (PG_ARGISNULL(arg))
-		ereport(ERROR,
-				(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("session must not be null")));
-	return PG_GETARG_INT64(arg);
-}
-
 /* paxos_session(ttl interval) */
 Datum
 paxos_session(PG_FUNCTION_ARGS)
@@ -759,7 +751,8 @@ left_as_interval(int64 session)
 Datum
 paxos_session_keep(PG_FUNCTION_ARGS)
 {
-	return left_as_interval(paxos_session_use(true, session_argument(fcinfo, 0)));
+	paxos_require_argument(fcinfo, 0, "session");
+	return left_as_interval(paxos_session_use(true, PG_GETARG_INT64(0)));
 }
 
 /* The result of paxos.session_vouched() shows these columns. */

@@ -415,9 +415,7 @@ paxos_part_store(const PaxosReplicated *r, px_node origin, const PaxosSetPart *p
 	}
 	if (part->fragment != NULL && part->first_fragment == 0)
 		n_keys = CONTINUES;
-	command = palloc(VARHDRSZ + len);
-	SET_VARSIZE(command, VARHDRSZ + len);
-	memcpy(VARDATA(command), bytes, len);
+	command = cstring_to_text_with_len(bytes, (int) len);
 	values[PART_ORIGIN - 1] = Int32GetDatum((int32) origin);
 	values[PART_INCARNATION - 1] = Int64GetDatum((int64) e->incarnation);
 	values[PART_SET - 1] = Int64GetDatum((int64) e->set);

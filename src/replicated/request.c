@@ -43,6 +43,7 @@
 #include "utils/snapmgr.h"
 #include "utils/uuid.h"
 
+#include "base/sql_function.h"
 #include "command/command.h"
 #include "command/result.h"
 #include "replicated/own_table.h"
@@ -106,11 +107,9 @@ paxos_request_find(const pg_uuid_t *id, uint64 log_time_us, PaxosRequests *reque
 			bytea *bytes = DatumGetByteaPP(heap_getattr(tuple, REQUEST_RESULT, desc, &isnull));
 
 			if (!paxos_result_decode(VARDATA_ANY(bytes), VARSIZE_ANY_EXHDR(bytes), result))
-				ereport(
-					ERROR,
-					(errcode(ERRCODE_DATA_CORRUPTED),
-					 errmsg("result remembered under request id %s cannot be read",
-							DatumGetCString(DirectFunctionCall1(uuid_out, UUIDPGetDatum(id))))));
+				ereport(ERROR, (errcode(ERRCODE_DATA_CORRUPTED),
+								errmsg("result remembered under request id %s cannot be read",
+									   paxos_uuid_text(id))));
 			result->replayed = true;
 			found = true;
 		}
@@ -131,13 +130,11 @@ paxos_request_remember(const PaxosCommand *command, px_slot at_slot, uint32 inde
 	bool nulls[REQUEST_COLUMNS] = {false};
 	Size len;
 	char *encoded = paxos_result_encode(result, &len);
-	bytea *bytes = palloc(VARHDRSZ + len);
+	bytea *bytes = cstring_to_text_with_len(encoded, (int) len);
 	uint64 expires;
 	int64 images = 0;
 	HeapTuple tuple;
 
-	SET_VARSIZE(bytes, VARHDRSZ + len);
-	memcpy(VARDATA(bytes), encoded, len);
 	if (!result->failed)
 		images = (result->previous != NULL ? (int64) strlen(result->previous) : 0) +
 				 (result->current != NULL ? (int64) strlen(result->current) : 0);

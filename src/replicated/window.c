@@ -113,11 +113,9 @@ insert_row(Relation rel, px_slot slot, const char *bytes, Size len)
 {
 	Datum values[WINDOW_COLUMNS];
 	bool nulls[WINDOW_COLUMNS] = {false};
-	bytea *keys = palloc(VARHDRSZ + len);
+	bytea *keys = cstring_to_text_with_len(bytes, (int) len);
 	HeapTuple tuple;
 
-	SET_VARSIZE(keys, VARHDRSZ + len);
-	memcpy(VARDATA(keys), bytes, len);
 	values[WINDOW_SLOT - 1] = Int64GetDatum((int64) slot);
 	values[WINDOW_BYTES - 1] = PointerGetDatum(keys);
 	tuple = heap_form_tuple(RelationGetDescr(rel), values, nulls);

@@ -32,6 +32,7 @@
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sql_function.h"
 #include "command/compress.h"
 #include "reads/read_lease.h"
 #include "session/cells.h"
@@ -259,7 +260,7 @@ raise_unknown(const char *why, Submitted what, const pg_uuid_t *request_id)
 	char *id = NULL;
 
 	if (request_id != NULL)
-		id = DatumGetCString(DirectFunctionCall1(uuid_out, UUIDPGetDatum(request_id)));
+		id = paxos_uuid_text(request_id);
 	pg_atomic_fetch_add_u64(&paxos_shared->n_unknown_outcomes, 1);
 	if (what == DEFINITION)
 		ereport(ERROR,
