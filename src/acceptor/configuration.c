@@ -31,6 +31,7 @@
 
 #include "acceptor/configuration.h"
 #include "base/compat.h"
+#include "base/own_scan.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "tables/table.h"
@@ -65,33 +66,45 @@ row_of_tuple(HeapTuple tuple, TupleDesc desc, PaxosConfiguration *c)
 					PAXOS_SCHEMA, c->slot)));
 }
 
-bool
-paxos_configuration_read(PaxosConfiguration *c)
+/* All rows, as PaxosConfiguration, in the order of their slots. */
+static List *
+read_rows(void)
 {
 	Relation rel = paxos_open_internal("configuration", AccessShareLock);
 	Relation index = index_open(PaxosPrimaryKeyIndex(rel), AccessShareLock);
 	SysScanDesc scan = systable_beginscan_ordered(rel, index, GetActiveSnapshot(), 0, NULL);
+	List *rows = NIL;
 	HeapTuple tuple;
-	bool found = false;
 
-	memset(c, 0, sizeof(*c));
 	while (HeapTupleIsValid(tuple = systable_getnext_ordered(scan, ForwardScanDirection)))
 	{
-		PaxosConfiguration row = {0};
+		rows = lappend(rows, palloc0(sizeof(PaxosConfiguration)));
+		row_of_tuple(tuple, RelationGetDescr(rel), llast(rows));
+	}
+	paxos_end_ordered(scan, NoLock);
+	return rows;
+}
 
-		row_of_tuple(tuple, RelationGetDescr(rel), &row);
-		if (!found || row.recorded)
+bool
+paxos_configuration_read(PaxosConfiguration *c)
+{
+	bool found = false;
+	ListCell *lc;
+
+	memset(c, 0, sizeof(*c));
+	foreach (lc, read_rows())
+	{
+		const PaxosConfiguration *row = lfirst(lc);
+
+		if (!found || row->recorded)
 		{
-			*c = row;
+			*c = *row;
 			found = true;
 		}
 		else if (c->next == 0)
-			c->next = row.slot;
-		c->last = row.slot;
+			c->next = row->slot;
+		c->last = row->slot;
 	}
-	systable_endscan_ordered(scan);
-	index_close(index, NoLock);
-	table_close(rel, NoLock);
 	return found;
 }
 
@@ -109,28 +122,20 @@ paxos_configuration_now(PaxosConfiguration *c)
 void
 paxos_configuration_governing(px_slot slot, px_config *config)
 {
-	Relation rel = paxos_open_internal("configuration", AccessShareLock);
-	Relation index = index_open(PaxosPrimaryKeyIndex(rel), AccessShareLock);
-	SysScanDesc scan;
-	HeapTuple tuple;
 	bool found = false;
+	ListCell *lc;
 
 	PushActiveSnapshot(GetLatestSnapshot());
-	scan = systable_beginscan_ordered(rel, index, GetActiveSnapshot(), 0, NULL);
-	while (HeapTupleIsValid(tuple = systable_getnext_ordered(scan, ForwardScanDirection)))
+	foreach (lc, read_rows())
 	{
-		PaxosConfiguration row = {0};
+		const PaxosConfiguration *row = lfirst(lc);
 
-		row_of_tuple(tuple, RelationGetDescr(rel), &row);
-		if (row.slot >= slot)
+		if (row->slot >= slot)
 			break;
-		*config = row.config;
+		*config = row->config;
 		found = true;
 	}
-	systable_endscan_ordered(scan);
 	PopActiveSnapshot();
-	index_close(index, NoLock);
-	table_close(rel, NoLock);
 	if (!found)
 		elog(ERROR, "no configuration governs slot " UINT64_FORMAT, slot);
 }
@@ -138,23 +143,18 @@ paxos_configuration_governing(px_slot slot, px_config *config)
 bool
 paxos_configuration_last_with(px_node node, PaxosMember *member)
 {
-	Relation rel = paxos_open_internal("configuration", AccessShareLock);
-	Relation index = index_open(PaxosPrimaryKeyIndex(rel), AccessShareLock);
-	SysScanDesc scan;
-	HeapTuple tuple;
 	bool found = false;
+	ListCell *lc;
 
 	PushActiveSnapshot(GetLatestSnapshot());
-	scan = systable_beginscan_ordered(rel, index, GetActiveSnapshot(), 0, NULL);
-	while (HeapTupleIsValid(tuple = systable_getnext_ordered(scan, ForwardScanDirection)))
+	foreach (lc, read_rows())
 	{
-		PaxosConfiguration row = {0};
+		const PaxosConfiguration *row = lfirst(lc);
 		px_value_view view;
 		px_member_view m;
 		uint32_t pos = 0;
 
-		row_of_tuple(tuple, RelationGetDescr(rel), &row);
-		if (!px_value_open(row.value, &view))
+		if (!px_value_open(row->value, &view))
 			continue; /* row_of_tuple() has opened it */
 		while (px_value_next_member(&view, &pos, &m))
 		{
@@ -164,10 +164,7 @@ paxos_configuration_last_with(px_node node, PaxosMember *member)
 			found = true;
 		}
 	}
-	systable_endscan_ordered(scan);
 	PopActiveSnapshot();
-	index_close(index, NoLock);
-	table_close(rel, NoLock);
 	return found;
 }
 
@@ -314,9 +311,7 @@ paxos_configuration_settle(px_slot chosen, PaxosConfiguration *c)
 		CatalogTupleUpdate(rel, &tuple->t_self,
 						   heap_modify_tuple(tuple, RelationGetDescr(rel), values, nulls, replace));
 	}
-	systable_endscan_ordered(scan);
-	index_close(index, NoLock);
-	table_close(rel, NoLock);
+	paxos_end_ordered(scan, NoLock);
 	return found;
 }
 

@@ -50,6 +50,7 @@
 #include "acceptor/log.h"
 #include "base/alarm.h"
 #include "base/compat.h"
+#include "base/own_scan.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "tables/table.h"
@@ -138,15 +139,18 @@ tuple_of_entry(const px_entry *entry, TupleDesc desc)
 	return tuple;
 }
 
-/* Scan keys for slot >= from (and <= to). */
-static int
-paxos_log_range(ScanKeyData keys[2], px_slot from, px_slot to)
+/* The entries from .. to, in order.  paxos_end_ordered() closes the table. */
+static SysScanDesc
+scan_entries(Relation log, px_slot from, px_slot to)
 {
+	Relation index = index_open(PaxosPrimaryKeyIndex(log), AccessShareLock);
+	ScanKeyData keys[2];
+
 	ScanKeyInit(&keys[0], PAXOS_LOG_SLOT, BTGreaterEqualStrategyNumber, F_INT8GE,
 				Int64GetDatum((int64) from));
 	ScanKeyInit(&keys[1], PAXOS_LOG_SLOT, BTLessEqualStrategyNumber, F_INT8LE,
 				Int64GetDatum((int64) to));
-	return 2;
+	return systable_beginscan_ordered(log, index, GetActiveSnapshot(), 2, keys);
 }
 
 static bool
@@ -371,20 +375,13 @@ px_slot
 paxos_log_table_end(void)
 {
 	Relation log = paxos_open_internal("log_entry", AccessShareLock);
-	Relation index = index_open(PaxosPrimaryKeyIndex(log), AccessShareLock);
-	ScanKeyData keys[2];
-	SysScanDesc scan = systable_beginscan_ordered(log, index, GetActiveSnapshot(),
-												  paxos_log_range(keys, 1, PG_INT64_MAX), keys);
+	SysScanDesc scan = scan_entries(log, 1, PG_INT64_MAX);
 	HeapTuple tuple = systable_getnext_ordered(scan, BackwardScanDirection);
 	px_slot end = 0;
-	bool isnull;
 
 	if (HeapTupleIsValid(tuple))
-		end = (px_slot) DatumGetInt64(
-			heap_getattr(tuple, PAXOS_LOG_SLOT, RelationGetDescr(log), &isnull));
-	systable_endscan_ordered(scan);
-	index_close(index, NoLock);
-	table_close(log, NoLock);
+		end = (px_slot) paxos_own_int64(log, tuple, PAXOS_LOG_SLOT);
+	paxos_end_ordered(scan, NoLock);
 	return end;
 }
 
@@ -392,22 +389,19 @@ int
 paxos_log_above(px_slot w, int max, px_entry *entries, px_slot *last)
 {
 	Relation log = paxos_open_internal("log_entry", AccessShareLock);
-	Relation index = index_open(PaxosPrimaryKeyIndex(log), AccessShareLock);
 	px_entry *young = palloc(sizeof(px_entry) * max);
 	int n_young = paxos_journal_copy(RelationGetRelid(log), w + 1, w + max, young, last);
-	ScanKeyData keys[2];
 	SysScanDesc scan;
 	HeapTuple tuple;
 	px_slot table_end;
 	int n = 0;
 
 	PushActiveSnapshot(GetLatestSnapshot());
-	scan = systable_beginscan_ordered(log, index, GetActiveSnapshot(),
-									  paxos_log_range(keys, w + 1, w + max), keys);
+	scan = scan_entries(log, w + 1, w + max);
 	while (n < max &&
 		   HeapTupleIsValid(tuple = systable_getnext_ordered(scan, ForwardScanDirection)))
 		entries[n++] = entry_of_tuple(tuple, RelationGetDescr(log));
-	systable_endscan_ordered(scan);
+	paxos_end_ordered(scan, NoLock);
 	table_end = paxos_log_table_end();
 	PopActiveSnapshot();
 
@@ -420,8 +414,6 @@ paxos_log_above(px_slot w, int max, px_entry *entries, px_slot *last)
 	*last = Max(*last, table_end);
 
 	pfree(young);
-	index_close(index, NoLock);
-	table_close(log, NoLock);
 	return n;
 }
 
@@ -429,24 +421,13 @@ uint64
 paxos_log_bytes(px_slot from, px_slot to)
 {
 	Relation log = paxos_open_internal("log_entry", AccessShareLock);
-	Relation index = index_open(PaxosPrimaryKeyIndex(log), AccessShareLock);
-	ScanKeyData keys[2];
-	SysScanDesc scan;
+	SysScanDesc scan = scan_entries(log, from, to);
 	HeapTuple tuple;
 	uint64 bytes = 0;
 
-	scan = systable_beginscan_ordered(log, index, GetActiveSnapshot(),
-									  paxos_log_range(keys, from, to), keys);
 	while (HeapTupleIsValid(tuple = systable_getnext_ordered(scan, ForwardScanDirection)))
-	{
-		bool isnull;
-
-		bytes += toast_raw_datum_size(
-			heap_getattr(tuple, PAXOS_LOG_VALUE, RelationGetDescr(log), &isnull));
-	}
-	systable_endscan_ordered(scan);
-	index_close(index, NoLock);
-	table_close(log, NoLock);
+		bytes += toast_raw_datum_size(paxos_own_value(log, tuple, PAXOS_LOG_VALUE));
+	paxos_end_ordered(scan, NoLock);
 	return bytes;
 }
 
@@ -454,21 +435,15 @@ px_slot
 paxos_log_delete(px_slot from, px_slot to)
 {
 	Relation log = paxos_open_internal("log_entry", RowExclusiveLock);
-	Relation index = index_open(PaxosPrimaryKeyIndex(log), AccessShareLock);
-	ScanKeyData keys[2];
-	SysScanDesc scan;
+	SysScanDesc scan = scan_entries(log, from, to);
 	HeapTuple tuple;
 	px_slot reached = to;
 	int n = 0;
 	uint64 bytes = 0;
 
-	scan = systable_beginscan_ordered(log, index, GetActiveSnapshot(),
-									  paxos_log_range(keys, from, to), keys);
 	while (HeapTupleIsValid(tuple = systable_getnext_ordered(scan, ForwardScanDirection)))
 	{
-		bool isnull;
-		px_slot at = (px_slot) DatumGetInt64(
-			heap_getattr(tuple, PAXOS_LOG_SLOT, RelationGetDescr(log), &isnull));
+		px_slot at = (px_slot) paxos_own_int64(log, tuple, PAXOS_LOG_SLOT);
 
 		if (n >= DELETE_ENTRIES || bytes >= DELETE_BYTES)
 		{
@@ -476,13 +451,10 @@ paxos_log_delete(px_slot from, px_slot to)
 			break;
 		}
 		n++;
-		bytes += toast_raw_datum_size(
-			heap_getattr(tuple, PAXOS_LOG_VALUE, RelationGetDescr(log), &isnull));
+		bytes += toast_raw_datum_size(paxos_own_value(log, tuple, PAXOS_LOG_VALUE));
 		CatalogTupleDelete(log, &tuple->t_self);
 	}
-	systable_endscan_ordered(scan);
-	index_close(index, NoLock);
-	table_close(log, NoLock);
+	paxos_end_ordered(scan, NoLock);
 	return reached;
 }
 

@@ -1,6 +1,6 @@
 /*
  * own_scan.c
- *	  Scanning an internal table that another process may be changing.
+ *	  Reading and writing the rows of internal tables, without SQL.
  *
  * SnapshotSelf judges each row version at the moment of its visit.  If an update commits during the scan, it can see both
  * versions, or neither.  So it is right only for the sole writer of a table.
@@ -10,6 +10,8 @@
 #include "postgres.h"
 
 #include "access/relscan.h"
+#include "access/table.h"
+#include "catalog/indexing.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
@@ -30,4 +32,35 @@ paxos_own_scan(Relation rel, Oid index, int n_keys, ScanKey keys)
 	scan = systable_beginscan(rel, index, OidIsValid(index), snapshot, n_keys, keys);
 	scan->snapshot = snapshot; /* systable_endscan() unregisters it */
 	return scan;
+}
+
+void
+paxos_end_ordered(SysScanDesc scan, LOCKMODE mode)
+{
+	Relation rel = scan->heap_rel;
+	Relation index = scan->irel;
+
+	systable_endscan_ordered(scan);
+	index_close(index, mode);
+	table_close(rel, mode);
+}
+
+void
+paxos_own_insert(Relation rel, Datum *values, bool *nulls)
+{
+	HeapTuple tuple = heap_form_tuple(RelationGetDescr(rel), values, nulls);
+
+	CatalogTupleInsert(rel, tuple);
+	heap_freetuple(tuple);
+}
+
+void
+paxos_own_delete_all(Relation rel, Snapshot snapshot)
+{
+	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, snapshot, 0, NULL);
+	HeapTuple tuple;
+
+	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+		CatalogTupleDelete(rel, &tuple->t_self);
+	systable_endscan(scan);
 }

@@ -90,17 +90,14 @@ paxos_recorded_read(int64 table_id, Snapshot snapshot, PaxosRecorded *recorded)
 	Oid relid = paxos_internal_relid("recorded");
 	Relation rel;
 	HeapTuple tuple;
-	bool isnull;
 
 	if (!OidIsValid(relid))
 		return false;
 	tuple = find(relid, &rel, table_id, snapshot);
 	if (HeapTupleIsValid(tuple))
 	{
-		recorded->since =
-			DatumGetInt64(heap_getattr(tuple, RECORDED_SINCE, RelationGetDescr(rel), &isnull));
-		recorded->keep_us =
-			DatumGetInt64(heap_getattr(tuple, RECORDED_KEEP, RelationGetDescr(rel), &isnull));
+		recorded->since = paxos_own_int64(rel, tuple, RECORDED_SINCE);
+		recorded->keep_us = paxos_own_int64(rel, tuple, RECORDED_KEEP);
 	}
 	table_close(rel, AccessShareLock);
 	return HeapTupleIsValid(tuple);
@@ -141,12 +138,10 @@ paxos_any_recorded(void)
 	SysScanDesc scan = paxos_own_scan(rel, InvalidOid, 0, NULL);
 	HeapTuple tuple;
 	bool any = false;
-	bool isnull;
 
 	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
 	{
-		int64 table_id =
-			DatumGetInt64(heap_getattr(tuple, RECORDED_TABLE_ID, RelationGetDescr(rel), &isnull));
+		int64 table_id = paxos_own_int64(rel, tuple, RECORDED_TABLE_ID);
 
 		if (table_id == 0)
 			continue;

@@ -38,6 +38,7 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "base/own_scan.h"
 #include "feed/catalog.h"
 #include "feed/kv_version.h"
 #include "replicated/own_table.h"
@@ -96,14 +97,6 @@ put(const Keeping *k, HeapTuple old, Datum key, int64 created, int64 version)
 	heap_freetuple(new);
 }
 
-static int64
-number_at(const Keeping *k, HeapTuple tuple, int column)
-{
-	bool isnull;
-
-	return DatumGetInt64(heap_getattr(tuple, column, RelationGetDescr(k->rel), &isnull));
-}
-
 /* Written again at the same position: by the same command or transaction, which counts once. */
 static void
 keep(const Keeping *k, Datum key, bool present)
@@ -119,21 +112,16 @@ keep(const Keeping *k, Datum key, bool present)
 		CatalogTupleDelete(k->rel, &old->t_self);
 	else if (present && !HeapTupleIsValid(old))
 		put(k, NULL, key, k->position, 1);
-	else if (present && number_at(k, old, PAXOS_KV_VERSION_CHANGED) != k->position)
-		put(k, old, key, number_at(k, old, PAXOS_KV_VERSION_CREATED),
-			number_at(k, old, PAXOS_KV_VERSION_VERSION) + 1);
+	else if (present && paxos_own_int64(k->rel, old, PAXOS_KV_VERSION_CHANGED) != k->position)
+		put(k, old, key, paxos_own_int64(k->rel, old, PAXOS_KV_VERSION_CREATED),
+			paxos_own_int64(k->rel, old, PAXOS_KV_VERSION_VERSION) + 1);
 	systable_endscan(scan);
 }
 
 static void
 forget_all(const Keeping *k)
 {
-	SysScanDesc scan = systable_beginscan(k->rel, InvalidOid, false, SnapshotSelf, 0, NULL);
-	HeapTuple tuple;
-
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
-		CatalogTupleDelete(k->rel, &tuple->t_self);
-	systable_endscan(scan);
+	paxos_own_delete_all(k->rel, SnapshotSelf);
 	CommandCounterIncrement();
 }
 

@@ -43,6 +43,7 @@
 
 #include "base/compat.h"
 #include "base/error.h"
+#include "base/own_scan.h"
 #include "base/require.h"
 #include "base/shmem.h"
 #include "core/px_table.h"
@@ -271,23 +272,6 @@ begin_scan(Reading *r, int64 position, StrategyNumber strategy, RegProcedure com
 	return systable_beginscan_ordered(r->changes, r->index, r->snapshot, 2, keys);
 }
 
-static int64
-number_at(const Reading *r, HeapTuple tuple, int column)
-{
-	bool isnull;
-
-	return DatumGetInt64(heap_getattr(tuple, column, RelationGetDescr(r->changes), &isnull));
-}
-
-static char
-op_of(const Reading *r, HeapTuple tuple)
-{
-	bool isnull;
-
-	return DatumGetChar(
-		heap_getattr(tuple, PAXOS_CHANGE_OP, RelationGetDescr(r->changes), &isnull));
-}
-
 /* Those that a transaction of this node has written down before it had a position. */
 static void
 answer_set(Reading *r, int64 position, int64 log_time_us, int64 rows)
@@ -298,7 +282,8 @@ answer_set(Reading *r, int64 position, int64 log_time_us, int64 rows)
 	while (HeapTupleIsValid(tuple = systable_getnext_ordered(scan, ForwardScanDirection)))
 	{
 		CHECK_FOR_INTERRUPTS();
-		answer_change(r, position, log_time_us, op_of(r, tuple), tuple);
+		answer_change(r, position, log_time_us,
+					  DatumGetChar(paxos_own_value(r->changes, tuple, PAXOS_CHANGE_OP)), tuple);
 	}
 	systable_endscan_ordered(scan);
 }
@@ -313,9 +298,9 @@ answer_changes(Reading *r, int64 since, int64 end)
 
 	while (HeapTupleIsValid(tuple = systable_getnext_ordered(scan, ForwardScanDirection)))
 	{
-		int64 next = number_at(r, tuple, PAXOS_CHANGE_POSITION);
-		int64 log_time_us = number_at(r, tuple, PAXOS_CHANGE_LOG_TIME);
-		char op = op_of(r, tuple);
+		int64 next = paxos_own_int64(r->changes, tuple, PAXOS_CHANGE_POSITION);
+		int64 log_time_us = paxos_own_int64(r->changes, tuple, PAXOS_CHANGE_LOG_TIME);
+		char op = DatumGetChar(paxos_own_value(r->changes, tuple, PAXOS_CHANGE_OP));
 
 		CHECK_FOR_INTERRUPTS();
 		if (r->n >= r->most && !paxos_position_same_slot(next, position))
@@ -325,7 +310,8 @@ answer_changes(Reading *r, int64 since, int64 end)
 		}
 		position = next;
 		if (op == PAXOS_CHANGE_SET)
-			answer_set(r, position, log_time_us, number_at(r, tuple, PAXOS_CHANGE_ROWS));
+			answer_set(r, position, log_time_us,
+					   paxos_own_int64(r->changes, tuple, PAXOS_CHANGE_ROWS));
 		else
 			answer_change(r, position, log_time_us, op, tuple);
 	}

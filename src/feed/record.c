@@ -43,6 +43,7 @@
 #include "utils/memutils.h"
 #include "utils/rel.h"
 
+#include "base/own_scan.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "feed/catalog.h"
@@ -132,7 +133,6 @@ put(int64 table_id, char op, TupleTableSlot *old, TupleTableSlot *new, int64 row
 	Relation rel = open_changes();
 	Datum values[PAXOS_CHANGE_COLUMNS] = {0};
 	bool nulls[PAXOS_CHANGE_COLUMNS] = {false};
-	HeapTuple tuple;
 
 	values[PAXOS_CHANGE_TABLE_ID - 1] = Int64GetDatum(table_id);
 	values[PAXOS_CHANGE_POSITION - 1] = Int64GetDatum(at);
@@ -147,9 +147,7 @@ put(int64 table_id, char op, TupleTableSlot *old, TupleTableSlot *new, int64 row
 	nulls[PAXOS_CHANGE_OLD - 1] = old == NULL;
 	nulls[PAXOS_CHANGE_NEW - 1] = new == NULL;
 	nulls[PAXOS_CHANGE_ROWS - 1] = rows == 0;
-	tuple = heap_form_tuple(RelationGetDescr(rel), values, nulls);
-	CatalogTupleInsert(rel, tuple);
-	heap_freetuple(tuple);
+	paxos_own_insert(rel, values, nulls);
 	table_close(rel, NoLock);
 }
 

@@ -133,7 +133,6 @@ paxos_claims_read(List **claims)
 {
 	List *limits = read_role_limits();
 	Relation rel = paxos_open_internal("subscription", AccessShareLock);
-	TupleDesc desc = RelationGetDescr(rel);
 	SysScanDesc scan = paxos_own_scan(rel, InvalidOid, 0, NULL);
 	Size cost = 0;
 	HeapTuple row;
@@ -142,12 +141,9 @@ paxos_claims_read(List **claims)
 	while (cost <= READ_BUDGET && HeapTupleIsValid(row = systable_getnext(scan)))
 	{
 		PaxosClaim *claim = palloc(sizeof(PaxosClaim));
-		bool isnull;
 
-		claim->name =
-			TextDatumGetCString(heap_getattr(row, PAXOS_SUBSCRIPTION_NAME, desc, &isnull));
-		claim->position =
-			DatumGetInt64(heap_getattr(row, PAXOS_SUBSCRIPTION_POSITION, desc, &isnull));
+		claim->name = TextDatumGetCString(paxos_own_value(rel, row, PAXOS_SUBSCRIPTION_NAME));
+		claim->position = paxos_own_int64(rel, row, PAXOS_SUBSCRIPTION_POSITION);
 		cost += strlen(claim->name) + ROW_COST;
 		if (!paxos_is_owner_row(claim->name) && paxos_position_hear(&claim->position))
 		{

@@ -166,10 +166,7 @@ find_row(Relation rel, const char *prefix, const char *name)
 static int64
 tag_in(Relation rel, HeapTuple owner_row)
 {
-	bool isnull;
-
-	return DatumGetInt64(
-		heap_getattr(owner_row, PAXOS_SUBSCRIPTION_POSITION, RelationGetDescr(rel), &isnull));
+	return paxos_own_int64(rel, owner_row, PAXOS_SUBSCRIPTION_POSITION);
 }
 
 int64
@@ -332,9 +329,7 @@ paxos_subscription_check_truncate(Oid relid)
 
 	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
 	{
-		bool isnull;
-		char *name = TextDatumGetCString(
-			heap_getattr(tuple, PAXOS_SUBSCRIPTION_NAME, RelationGetDescr(rel), &isnull));
+		char *name = TextDatumGetCString(paxos_own_value(rel, tuple, PAXOS_SUBSCRIPTION_NAME));
 
 		if (paxos_is_owner_row(name) && !may_act_for(tag_in(rel, tuple)))
 			refuse_not_owner(name + strlen(PAXOS_OWNER_PREFIX), false);

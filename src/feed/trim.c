@@ -35,6 +35,7 @@
 #include "utils/snapmgr.h"
 
 #include "base/alarm.h"
+#include "base/own_scan.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "feed/catalog.h"
@@ -91,14 +92,6 @@ static Oid file = InvalidOid;
 static int64 hint_table = 0;
 static int64 hint_position = 0;
 
-static int64
-number_at(const Trim *t, HeapTuple tuple, int column)
-{
-	bool isnull;
-
-	return DatumGetInt64(heap_getattr(tuple, column, RelationGetDescr(t->changes), &isnull));
-}
-
 static SysScanDesc
 begin_scan(const Trim *t, int64 table_id, int64 position, StrategyNumber strategy,
 		   RegProcedure compare)
@@ -117,8 +110,8 @@ next_position(const Trim *t, int64 table_id, int64 position)
 {
 	SysScanDesc scan = begin_scan(t, table_id, position, BTGreaterStrategyNumber, F_INT8GT);
 	HeapTuple tuple = systable_getnext_ordered(scan, ForwardScanDirection);
-	int64 next =
-		HeapTupleIsValid(tuple) ? number_at(t, tuple, PAXOS_CHANGE_POSITION) : PG_INT64_MAX;
+	int64 next = HeapTupleIsValid(tuple) ? paxos_own_int64(t->changes, tuple, PAXOS_CHANGE_POSITION)
+										 : PG_INT64_MAX;
 
 	systable_endscan_ordered(scan);
 	return next;
@@ -137,7 +130,7 @@ next_table(const Trim *t, int64 table_id)
 				Int64GetDatum(table_id));
 	scan = systable_beginscan_ordered(t->changes, t->index, SnapshotSelf, 1, &key);
 	tuple = systable_getnext_ordered(scan, ForwardScanDirection);
-	next = HeapTupleIsValid(tuple) ? number_at(t, tuple, PAXOS_CHANGE_TABLE_ID) : 0;
+	next = HeapTupleIsValid(tuple) ? paxos_own_int64(t->changes, tuple, PAXOS_CHANGE_TABLE_ID) : 0;
 	systable_endscan_ordered(scan);
 	return next;
 }
@@ -254,10 +247,10 @@ size_of(const Trim *t, int64 table_id, HeapTuple tuple)
 	uint64 size = size_of_one(t, tuple);
 	SysScanDesc scan;
 
-	if (number_at(t, tuple, PAXOS_CHANGE_OP) != PAXOS_CHANGE_SET)
+	if (paxos_own_int64(t->changes, tuple, PAXOS_CHANGE_OP) != PAXOS_CHANGE_SET)
 		return size;
-	scan = begin_scan(t, table_id, number_at(t, tuple, PAXOS_CHANGE_ROWS), BTEqualStrategyNumber,
-					  F_INT8EQ);
+	scan = begin_scan(t, table_id, paxos_own_int64(t->changes, tuple, PAXOS_CHANGE_ROWS),
+					  BTEqualStrategyNumber, F_INT8EQ);
 	while (HeapTupleIsValid(tuple = systable_getnext_ordered(scan, ForwardScanDirection)))
 		size += size_of_one(t, tuple);
 	systable_endscan_ordered(scan);
@@ -283,10 +276,11 @@ pass_over(Trim *t, Held *h, int64 keep_us, int64 from, int64 upto, bool holds)
 
 	while (HeapTupleIsValid(tuple = systable_getnext_ordered(scan, ForwardScanDirection)))
 	{
-		int64 next = number_at(t, tuple, PAXOS_CHANGE_POSITION);
+		int64 next = paxos_own_int64(t->changes, tuple, PAXOS_CHANGE_POSITION);
 
 		CHECK_FOR_INTERRUPTS();
-		if (next > upto || number_at(t, tuple, PAXOS_CHANGE_LOG_TIME) + keep_us >= (int64) t->now)
+		if (next > upto ||
+			paxos_own_int64(t->changes, tuple, PAXOS_CHANGE_LOG_TIME) + keep_us >= (int64) t->now)
 			break;
 		if (next != position && n++ >= PASSED_AT_ONCE)
 		{
@@ -484,12 +478,13 @@ delete_changes(Trim *t, int64 table_id, int64 upto)
 
 	while (HeapTupleIsValid(tuple = systable_getnext_ordered(scan, ForwardScanDirection)))
 	{
-		position = number_at(t, tuple, PAXOS_CHANGE_POSITION);
+		position = paxos_own_int64(t->changes, tuple, PAXOS_CHANGE_POSITION);
 		if (position > upto)
 			break;
 		if (deleted >= DELETED_AT_ONCE ||
-			(number_at(t, tuple, PAXOS_CHANGE_OP) == PAXOS_CHANGE_SET &&
-			 !delete_set(t, table_id, number_at(t, tuple, PAXOS_CHANGE_ROWS), &deleted)))
+			(paxos_own_int64(t->changes, tuple, PAXOS_CHANGE_OP) == PAXOS_CHANGE_SET &&
+			 !delete_set(t, table_id, paxos_own_int64(t->changes, tuple, PAXOS_CHANGE_ROWS),
+						 &deleted)))
 		{
 			t->more = true;
 			break;

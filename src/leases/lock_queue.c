@@ -34,6 +34,7 @@
 #include "utils/rel.h"
 #include "utils/timestamp.h"
 
+#include "base/own_scan.h"
 #include "leases/lock_queue.h"
 #include "tables/table.h"
 
@@ -236,14 +237,6 @@ next_place(Walk *w, int64 before, PaxosPlace *place)
 	return false;
 }
 
-static void
-end_walk(Walk *w)
-{
-	systable_endscan_ordered(w->scan);
-	index_close(w->index, AccessShareLock);
-	table_close(w->rel, AccessShareLock);
-}
-
 bool
 paxos_place_first(const char *name, int64 session, Snapshot snapshot, PaxosPlace *place)
 {
@@ -257,7 +250,7 @@ paxos_place_first(const char *name, int64 session, Snapshot snapshot, PaxosPlace
 	tuple = systable_getnext_ordered(w.scan, ForwardScanDirection);
 	if (HeapTupleIsValid(tuple))
 		read_place(tuple, RelationGetDescr(w.rel), &first);
-	end_walk(&w);
+	paxos_end_ordered(w.scan, AccessShareLock);
 	if (!HeapTupleIsValid(tuple) || first.session != session)
 		return false;
 	*place = first;
@@ -288,7 +281,7 @@ other_sharers(const PaxosPlace *upgrade, Snapshot snapshot, PaxosPlace *barrier)
 		else
 			sharers = append_copy(sharers, &other);
 	}
-	end_walk(&w);
+	paxos_end_ordered(w.scan, AccessShareLock);
 	return sharers;
 }
 
@@ -309,7 +302,7 @@ follows_upgrade(const PaxosPlace *place, Snapshot snapshot, PaxosPlace *upgrade)
 		return false;
 	w = begin_walk(psprintf("%s" PAXOS_UPGRADE_SUFFIX, place->name), snapshot);
 	found = next_place(&w, place->token, upgrade);
-	end_walk(&w);
+	paxos_end_ordered(w.scan, AccessShareLock);
 	return found;
 }
 
@@ -330,7 +323,7 @@ paxos_place_holds(const PaxosPlace *place, Snapshot snapshot)
 		before++;
 		allowed = Min(allowed, other.places);
 	}
-	end_walk(&w);
+	paxos_end_ordered(w.scan, AccessShareLock);
 	return before < allowed && !follows_upgrade(place, snapshot, &other);
 }
 
@@ -368,7 +361,7 @@ paxos_place_blockers(const PaxosPlace *place, Snapshot snapshot, bool *any_one)
 		if (list_length(holders) < allowed)
 			holders = append_copy(holders, &other);
 	}
-	end_walk(&w);
+	paxos_end_ordered(w.scan, AccessShareLock);
 	if (place->places == 1)
 		return holders;
 	*any_one = !exclusive;
@@ -399,9 +392,7 @@ paxos_places_from(int64 session, const char *from, int most, Snapshot snapshot)
 		read_place(tuple, RelationGetDescr(rel), place);
 		places = lappend(places, place);
 	}
-	systable_endscan_ordered(scan);
-	index_close(index, AccessShareLock);
-	table_close(rel, AccessShareLock);
+	paxos_end_ordered(scan, AccessShareLock);
 	return places;
 }
 

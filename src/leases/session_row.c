@@ -33,6 +33,7 @@
 #include "utils/snapmgr.h"
 
 #include "base/compat.h"
+#include "base/own_scan.h"
 #include "leases/session_key.h"
 #include "leases/session_row.h"
 #include "tables/foreign_key.h"
@@ -55,15 +56,13 @@ find_row(Relation rel, int64 session, Snapshot snapshot, bool only_ended, ItemPo
 	ScanKeyData key;
 	SysScanDesc scan;
 	HeapTuple tuple;
-	bool isnull;
 	bool found;
 
 	ScanKeyInit(&key, SESSION_ID, BTEqualStrategyNumber, F_INT8EQ, Int64GetDatum(session));
 	scan = systable_beginscan(rel, PaxosPrimaryKeyIndex(rel), true, snapshot, 1, &key);
 	tuple = systable_getnext(scan);
 	found = HeapTupleIsValid(tuple) &&
-			(!only_ended ||
-			 has_ended(heap_getattr(tuple, SESSION_ENDED, RelationGetDescr(rel), &isnull)));
+			(!only_ended || has_ended(paxos_own_value(rel, tuple, SESSION_ENDED)));
 	if (found)
 		*tid = tuple->t_self;
 	systable_endscan(scan);

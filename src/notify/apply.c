@@ -22,6 +22,7 @@
 #include "utils/memutils.h"
 #include "utils/rel.h"
 
+#include "base/own_scan.h"
 #include "base/shmem.h"
 #include "notify/apply.h"
 #include "replicated/parts.h"
@@ -34,7 +35,6 @@ leave(Relation rel, px_slot slot, int *number, const PaxosWriteSet *body)
 	{
 		Datum values[PAXOS_NOTIFICATION_COLUMNS];
 		bool nulls[PAXOS_NOTIFICATION_COLUMNS] = {false};
-		HeapTuple tuple;
 
 		values[PAXOS_NOTIFICATION_SLOT - 1] = Int64GetDatum((int64) slot);
 		values[PAXOS_NOTIFICATION_NUMBER - 1] = Int32GetDatum((*number)++);
@@ -42,9 +42,7 @@ leave(Relation rel, px_slot slot, int *number, const PaxosWriteSet *body)
 			CStringGetTextDatum(body->notifications[i].channel);
 		values[PAXOS_NOTIFICATION_PAYLOAD - 1] =
 			CStringGetTextDatum(body->notifications[i].payload);
-		tuple = heap_form_tuple(RelationGetDescr(rel), values, nulls);
-		CatalogTupleInsert(rel, tuple);
-		heap_freetuple(tuple);
+		paxos_own_insert(rel, values, nulls);
 	}
 }
 

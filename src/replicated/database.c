@@ -27,6 +27,7 @@
 #include "base/error.h"
 #include "base/invalidation.h"
 #include "base/once.h"
+#include "base/own_scan.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "core/px_table.h"
@@ -158,16 +159,11 @@ paxos_database_clear(void)
 {
 	Oid relid = paxos_internal_relid(PAXOS_DATABASE_TABLE);
 	Relation rel;
-	SysScanDesc scan;
-	HeapTuple tuple;
 
 	if (!OidIsValid(relid))
 		return;
 	rel = table_open(relid, RowExclusiveLock);
-	scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
-		CatalogTupleDelete(rel, &tuple->t_self);
-	systable_endscan(scan);
+	paxos_own_delete_all(rel, NULL);
 	CacheInvalidateRelcache(rel);
 	table_close(rel, NoLock);
 	CommandCounterIncrement();

@@ -18,6 +18,7 @@
 #include "utils/snapmgr.h"
 
 #include "base/error.h"
+#include "base/own_scan.h"
 #include "base/settings.h"
 #include "replicated/own_table.h"
 #include "session/yield.h"
@@ -41,16 +42,11 @@ paxos_own_table_clear(const char *name)
 {
 	Oid relid = paxos_internal_relid(name);
 	Relation rel;
-	SysScanDesc scan;
-	HeapTuple tuple;
 
 	if (!OidIsValid(relid) || !paxos_lock_for_apply(relid, AccessExclusiveLock))
 		return; /* an older script */
 	rel = table_open(relid, NoLock);
-	scan = systable_beginscan(rel, InvalidOid, false, SnapshotSelf, 0, NULL);
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
-		CatalogTupleDelete(rel, &tuple->t_self);
-	systable_endscan(scan);
+	paxos_own_delete_all(rel, SnapshotSelf);
 	table_close(rel, NoLock);
 }
 

@@ -48,6 +48,7 @@
 #include "utils/snapmgr.h"
 
 #include "base/error.h"
+#include "base/own_scan.h"
 #include "base/shmem.h"
 #include "base/version.h"
 #include "command/command.h"
@@ -103,14 +104,6 @@ open_parts(Relation *index)
 	if (index != NULL)
 		*index = index_open(index_oid, AccessShareLock);
 	return parts;
-}
-
-static Datum
-column(HeapTuple tuple, Relation parts, int n)
-{
-	bool isnull;
-
-	return heap_getattr(tuple, n, RelationGetDescr(parts), &isnull);
 }
 
 static px_part_set *
@@ -187,24 +180,23 @@ paxos_part_begin(void)
 	scan = systable_beginscan(parts, InvalidOid, false, SnapshotSelf, 0, NULL);
 	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
 	{
-		px_node origin = (px_node) DatumGetInt32(column(tuple, parts, PART_ORIGIN));
-		uint64 incarnation = (uint64) DatumGetInt64(column(tuple, parts, PART_INCARNATION));
-		uint64 set = (uint64) DatumGetInt64(column(tuple, parts, PART_SET));
+		px_node origin = (px_node) DatumGetInt32(paxos_own_value(parts, tuple, PART_ORIGIN));
+		uint64 incarnation = (uint64) paxos_own_int64(parts, tuple, PART_INCARNATION);
+		uint64 set = (uint64) paxos_own_int64(parts, tuple, PART_SET);
 		px_part_set *e = find_or_add(origin, incarnation, set);
 
 		e->n++;
-		if (DatumGetInt32(column(tuple, parts, PART_KEYS)) == HOLDS_TABLES)
+		if (DatumGetInt32(paxos_own_value(parts, tuple, PART_KEYS)) == HOLDS_TABLES)
 		{
-			bytea *bytes = DatumGetByteaPP(column(tuple, parts, PART_COMMAND));
+			bytea *bytes = DatumGetByteaPP(paxos_own_value(parts, tuple, PART_COMMAND));
 			PaxosCommand command;
 
 			if (!paxos_command_decode(VARDATA_ANY(bytes), VARSIZE_ANY_EXHDR(bytes), &command))
 				elog(ERROR, "a part of a write set is damaged");
 			note_held(e, &command.u.part.body);
 		}
-		e->begins |= DatumGetInt32(column(tuple, parts, PART_NUMBER)) == 1;
-		e->log_time_us =
-			Max(e->log_time_us, (uint64) DatumGetInt64(column(tuple, parts, PART_LOG_TIME)));
+		e->begins |= DatumGetInt32(paxos_own_value(parts, tuple, PART_NUMBER)) == 1;
+		e->log_time_us = Max(e->log_time_us, (uint64) paxos_own_int64(parts, tuple, PART_LOG_TIME));
 	}
 	systable_endscan(scan);
 	table_close(parts, NoLock);
@@ -245,7 +237,8 @@ delete_first(Relation parts, Relation index, px_node origin, uint64 incarnation,
 	ScanKeyData keys[4];
 	SysScanDesc scan = begin_scan(parts, index, keys, origin, incarnation, set, 1);
 	HeapTuple tuple = systable_getnext_ordered(scan, ForwardScanDirection);
-	bool there = HeapTupleIsValid(tuple) && DatumGetInt32(column(tuple, parts, PART_NUMBER)) == 1;
+	bool there =
+		HeapTupleIsValid(tuple) && DatumGetInt32(paxos_own_value(parts, tuple, PART_NUMBER)) == 1;
 
 	if (there)
 		CatalogTupleDelete(parts, &tuple->t_self);
@@ -350,15 +343,13 @@ keep(const PaxosReplicated *r, px_part_set *e)
 	bool nulls[PART_COLUMNS] = {false};
 	bool replaces[PART_COLUMNS] = {false};
 
-	if (!HeapTupleIsValid(tuple) || DatumGetInt32(column(tuple, parts, PART_NUMBER)) != 1)
+	if (!HeapTupleIsValid(tuple) || DatumGetInt32(paxos_own_value(parts, tuple, PART_NUMBER)) != 1)
 		elog(ERROR, "the first part of a write set is missing");
 	values[PART_LOG_TIME - 1] = Int64GetDatum((int64) r->log_time_us);
 	replaces[PART_LOG_TIME - 1] = true;
 	CatalogTupleUpdate(parts, &tuple->t_self,
 					   heap_modify_tuple(tuple, RelationGetDescr(parts), values, nulls, replaces));
-	systable_endscan_ordered(scan);
-	index_close(index, NoLock);
-	table_close(parts, NoLock);
+	paxos_end_ordered(scan, NoLock);
 	e->log_time_us = r->log_time_us;
 }
 
@@ -375,7 +366,6 @@ paxos_part_store(const PaxosReplicated *r, px_node origin, const PaxosSetPart *p
 	Datum values[PART_COLUMNS];
 	bool nulls[PART_COLUMNS] = {false};
 	bytea *command;
-	HeapTuple tuple;
 	int n_keys = 0;
 
 	if (part->number == PAXOS_PARTS_FORGET)
@@ -424,9 +414,7 @@ paxos_part_store(const PaxosReplicated *r, px_node origin, const PaxosSetPart *p
 	values[PART_KEYS - 1] = Int32GetDatum(n_keys);
 	values[PART_COMMAND - 1] = PointerGetDatum(command);
 	parts = open_parts(NULL);
-	tuple = heap_form_tuple(RelationGetDescr(parts), values, nulls);
-	CatalogTupleInsert(parts, tuple);
-	heap_freetuple(tuple);
+	paxos_own_insert(parts, values, nulls);
 	table_close(parts, NoLock);
 	pfree(command);
 	e->n = part->number;
@@ -449,7 +437,7 @@ next_part(SysScanDesc scan, Relation parts, uint32 number)
 	HeapTuple tuple = systable_getnext_ordered(scan, ForwardScanDirection);
 
 	if (HeapTupleIsValid(tuple) &&
-		(uint32) DatumGetInt32(column(tuple, parts, PART_NUMBER)) == number)
+		(uint32) DatumGetInt32(paxos_own_value(parts, tuple, PART_NUMBER)) == number)
 		return tuple;
 	if (MyBackendType != B_BACKEND)
 		elog(ERROR, "part %u of a write set is missing", number);
@@ -472,7 +460,7 @@ decode(const char *bytes, Size len, uint32 number)
 static PaxosSetPart
 decode_tuple(HeapTuple tuple, Relation parts, uint32 number, StringInfo whole)
 {
-	Datum stored = column(tuple, parts, PART_COMMAND);
+	Datum stored = paxos_own_value(parts, tuple, PART_COMMAND);
 	bytea *bytes = DatumGetByteaPP(stored);
 	PaxosSetPart part = decode(VARDATA_ANY(bytes), VARSIZE_ANY_EXHDR(bytes), number);
 
@@ -523,7 +511,7 @@ paxos_part_read(const PaxosReplicated *r, px_node origin, uint64 set, uint32 num
 	ScanKeyData scankeys[4];
 	SysScanDesc scan = begin_scan(parts, index, scankeys, origin, incarnation, set, number);
 	HeapTuple tuple = next_part(scan, parts, number);
-	int n_keys = DatumGetInt32(column(tuple, parts, PART_KEYS));
+	int n_keys = DatumGetInt32(paxos_own_value(parts, tuple, PART_KEYS));
 	bool wanted = keys ? n_keys > 0 : n_keys != CONTINUES;
 	PaxosSetPart part = {0};
 
@@ -551,9 +539,7 @@ paxos_part_read_announcement(const PaxosReplicated *r, px_node origin, uint64 se
 
 	initStringInfo(&bytes);
 	(void) decode_tuple(next_part(scan, parts, number), parts, number, &bytes);
-	systable_endscan_ordered(scan);
-	index_close(index, NoLock);
-	table_close(parts, NoLock);
+	paxos_end_ordered(scan, NoLock);
 	if (!paxos_command_decode(bytes.data, bytes.len, &command) ||
 		command.kind != PAXOS_COMMAND_SET || command.u.set.parts_of != set ||
 		command.u.set.n_parts != number)
@@ -620,9 +606,7 @@ paxos_part_sweep(const PaxosReplicated *r)
 		CatalogTupleDelete(parts, &tuple->t_self);
 		deleted++;
 	}
-	systable_endscan_ordered(scan);
-	index_close(index, NoLock);
-	table_close(parts, NoLock);
+	paxos_end_ordered(scan, NoLock);
 	PopActiveSnapshot();
 	CommitTransactionCommand();
 	if (deleted < DELETED_AT_ONCE)

@@ -43,6 +43,7 @@
 #include "utils/snapmgr.h"
 #include "utils/uuid.h"
 
+#include "base/own_scan.h"
 #include "base/sql_function.h"
 #include "command/command.h"
 #include "command/result.h"
@@ -66,19 +67,11 @@
  * front of the oldest row until a vacuum; starting here steps over them. */
 static px_slot oldest_hint = 0;
 
-static int64
-int64_of(HeapTuple tuple, TupleDesc desc, int column)
-{
-	bool isnull;
-
-	return DatumGetInt64(heap_getattr(tuple, column, desc, &isnull));
-}
-
 static void
 delete_request(Relation rel, HeapTuple tuple, PaxosRequests *requests)
 {
 	requests->count--;
-	requests->bytes -= int64_of(tuple, RelationGetDescr(rel), REQUEST_BYTES);
+	requests->bytes -= paxos_own_int64(rel, tuple, REQUEST_BYTES);
 	CatalogTupleDelete(rel, &tuple->t_self);
 }
 
@@ -88,7 +81,6 @@ paxos_request_find(const pg_uuid_t *id, uint64 log_time_us, PaxosRequests *reque
 {
 	Oid index;
 	Relation rel = paxos_own_table("request", "request_pkey", &index);
-	TupleDesc desc = RelationGetDescr(rel);
 	ScanKeyData key;
 	SysScanDesc scan;
 	HeapTuple tuple;
@@ -99,12 +91,11 @@ paxos_request_find(const pg_uuid_t *id, uint64 log_time_us, PaxosRequests *reque
 	tuple = systable_getnext(scan);
 	if (HeapTupleIsValid(tuple))
 	{
-		if ((uint64) int64_of(tuple, desc, REQUEST_EXPIRES) < log_time_us)
+		if ((uint64) paxos_own_int64(rel, tuple, REQUEST_EXPIRES) < log_time_us)
 			delete_request(rel, tuple, requests);
 		else
 		{
-			bool isnull;
-			bytea *bytes = DatumGetByteaPP(heap_getattr(tuple, REQUEST_RESULT, desc, &isnull));
+			bytea *bytes = DatumGetByteaPP(paxos_own_value(rel, tuple, REQUEST_RESULT));
 
 			if (!paxos_result_decode(VARDATA_ANY(bytes), VARSIZE_ANY_EXHDR(bytes), result))
 				ereport(ERROR, (errcode(ERRCODE_DATA_CORRUPTED),
@@ -133,7 +124,6 @@ paxos_request_remember(const PaxosCommand *command, px_slot at_slot, uint32 inde
 	bytea *bytes = cstring_to_text_with_len(encoded, (int) len);
 	uint64 expires;
 	int64 images = 0;
-	HeapTuple tuple;
 
 	if (!result->failed)
 		images = (result->previous != NULL ? (int64) strlen(result->previous) : 0) +
@@ -154,9 +144,7 @@ paxos_request_remember(const PaxosCommand *command, px_slot at_slot, uint32 inde
 	values[REQUEST_EXPIRES - 1] = Int64GetDatum((int64) expires);
 	values[REQUEST_BYTES - 1] = Int64GetDatum(images);
 	values[REQUEST_RESULT - 1] = PointerGetDatum(bytes);
-	tuple = heap_form_tuple(RelationGetDescr(rel), values, nulls);
-	CatalogTupleInsert(rel, tuple);
-	heap_freetuple(tuple);
+	paxos_own_insert(rel, values, nulls);
 	pfree(bytes);
 	pfree(encoded);
 	requests->count++;
@@ -182,11 +170,10 @@ paxos_request_forget(uint64 log_time_us, PaxosRequests *requests)
 	{
 		bool too_much =
 			requests->count > PAXOS_MAX_REQUESTS || requests->bytes > PAXOS_MAX_REQUEST_BYTES;
-		bool too_old =
-			(uint64) int64_of(tuple, RelationGetDescr(rel), REQUEST_EXPIRES) < log_time_us &&
-			expired < EXPIRED_PER_SLOT;
+		bool too_old = (uint64) paxos_own_int64(rel, tuple, REQUEST_EXPIRES) < log_time_us &&
+					   expired < EXPIRED_PER_SLOT;
 
-		oldest_hint = (px_slot) int64_of(tuple, RelationGetDescr(rel), REQUEST_SLOT);
+		oldest_hint = (px_slot) paxos_own_int64(rel, tuple, REQUEST_SLOT);
 		if (!too_much && !too_old)
 			break;
 		if (!too_much)

@@ -38,6 +38,7 @@
 
 #include "base/clusters.h"
 #include "base/error.h"
+#include "base/own_scan.h"
 #include "base/settings.h"
 #include "replicated/watermark.h"
 #include "session/yield.h"
@@ -181,9 +182,7 @@ px_slot
 paxos_replicated_applied(Relation rel, Snapshot snapshot)
 {
 	HeapTuple tuple = find_row(rel, snapshot);
-	bool isnull;
-	px_slot applied = (px_slot) DatumGetInt64(
-		heap_getattr(tuple, REPLICATED_APPLIED, RelationGetDescr(rel), &isnull));
+	px_slot applied = (px_slot) paxos_own_int64(rel, tuple, REPLICATED_APPLIED);
 
 	heap_freetuple(tuple);
 	return applied;
@@ -198,7 +197,6 @@ paxos_replicated_write(Relation rel, PaxosReplicated *before, PaxosReplicated *a
 {
 	HeapTupleData old;
 	Buffer buffer;
-	bool isnull;
 	bool same;
 	Datum values[REPLICATED_COLUMNS];
 	bool nulls[REPLICATED_COLUMNS] = {false};
@@ -216,9 +214,7 @@ paxos_replicated_write(Relation rel, PaxosReplicated *before, PaxosReplicated *a
 		same = heap_fetch(rel, SnapshotSelf, &old, &buffer, false);
 		if (same)
 		{
-			same = (px_slot) DatumGetInt64(
-					   heap_getattr(&old, REPLICATED_APPLIED, RelationGetDescr(rel), &isnull)) ==
-				   before->applied;
+			same = (px_slot) paxos_own_int64(rel, &old, REPLICATED_APPLIED) == before->applied;
 			ReleaseBuffer(buffer);
 		}
 	}

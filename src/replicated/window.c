@@ -59,6 +59,7 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "base/own_scan.h"
 #include "base/settings.h"
 #include "command/command.h"
 #include "command/ddl_option.h"
@@ -114,13 +115,10 @@ insert_row(Relation rel, px_slot slot, const char *bytes, Size len)
 	Datum values[WINDOW_COLUMNS];
 	bool nulls[WINDOW_COLUMNS] = {false};
 	bytea *keys = cstring_to_text_with_len(bytes, (int) len);
-	HeapTuple tuple;
 
 	values[WINDOW_SLOT - 1] = Int64GetDatum((int64) slot);
 	values[WINDOW_BYTES - 1] = PointerGetDatum(keys);
-	tuple = heap_form_tuple(RelationGetDescr(rel), values, nulls);
-	CatalogTupleInsert(rel, tuple);
-	heap_freetuple(tuple);
+	paxos_own_insert(rel, values, nulls);
 	pfree(keys);
 }
 
@@ -137,11 +135,8 @@ load(void)
 	oldest_row = PG_UINT64_MAX;
 	while (HeapTupleIsValid(tuple = systable_getnext_ordered(scan, ForwardScanDirection)))
 	{
-		bool isnull;
-		px_slot row = (px_slot) DatumGetInt64(
-			heap_getattr(tuple, WINDOW_SLOT, RelationGetDescr(rel), &isnull));
-		bytea *bytes =
-			DatumGetByteaPP(heap_getattr(tuple, WINDOW_BYTES, RelationGetDescr(rel), &isnull));
+		px_slot row = (px_slot) paxos_own_int64(rel, tuple, WINDOW_SLOT);
+		bytea *bytes = DatumGetByteaPP(paxos_own_value(rel, tuple, WINDOW_BYTES));
 		px_bytes entries = {(const uint8 *) VARDATA_ANY(bytes), VARSIZE_ANY_EXHDR(bytes)};
 
 		oldest_row = Min(oldest_row, row);
@@ -381,9 +376,7 @@ paxos_window_save(const PaxosReplicated *r)
 		oldest_row = PG_UINT64_MAX;
 		while (HeapTupleIsValid(tuple = systable_getnext_ordered(scan, ForwardScanDirection)))
 		{
-			bool isnull;
-			px_slot slot = (px_slot) DatumGetInt64(
-				heap_getattr(tuple, WINDOW_SLOT, RelationGetDescr(rel), &isnull));
+			px_slot slot = (px_slot) paxos_own_int64(rel, tuple, WINDOW_SLOT);
 
 			if (!px_window_over(window, slot, r->applied) || deleted == DELETED_AT_ONCE)
 			{
