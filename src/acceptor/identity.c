@@ -122,9 +122,9 @@ static char unflushed_file[64];
 
 /* ---- the files ---- */
 
-/* The file's first line; false if there is none. */
+/* As much of the file as fits; false if there is none. */
 static bool
-first_line(const char *path, char *line, Size size)
+read_text(const char *path, char *text, Size size)
 {
 	int fd = OpenTransientFile(path, O_RDONLY | PG_BINARY);
 	ssize_t n;
@@ -135,11 +135,19 @@ first_line(const char *path, char *line, Size size)
 			return false;
 		ereport(ERROR, (errcode_for_file_access(), errmsg("could not open file \"%s\": %m", path)));
 	}
-	n = read(fd, line, size - 1);
+	n = read(fd, text, size - 1);
 	if (n < 0)
 		ereport(ERROR, (errcode_for_file_access(), errmsg("could not read file \"%s\": %m", path)));
 	(void) CloseTransientFile(fd);
-	line[n] = '\0';
+	text[n] = '\0';
+	return true;
+}
+
+static bool
+first_line(const char *path, char *line, Size size)
+{
+	if (!read_text(path, line, size))
+		return false;
 	line[strcspn(line, "\n")] = '\0';
 	return true;
 }
@@ -400,23 +408,9 @@ sentinel_says(const PaxosNodeRow *row)
 	PaxosNodeRow next = *row;
 	char expected[SENTINEL_BYTES];
 	char found[SENTINEL_BYTES];
-	int fd;
-	ssize_t n;
 
-	fd = OpenTransientFile(sentinel_file, O_RDONLY | PG_BINARY);
-	if (fd < 0)
-	{
-		if (errno == ENOENT)
-			return PX_SENTINEL_MISSING;
-		ereport(ERROR, (errcode_for_file_access(),
-						errmsg("could not open file \"%s\": %m", sentinel_file)));
-	}
-	n = read(fd, found, sizeof(found) - 1);
-	if (n < 0)
-		ereport(ERROR, (errcode_for_file_access(),
-						errmsg("could not read file \"%s\": %m", sentinel_file)));
-	(void) CloseTransientFile(fd);
-	found[n] = '\0';
+	if (!read_text(sentinel_file, found, sizeof(found)))
+		return PX_SENTINEL_MISSING;
 
 	sentinel_text(row, expected);
 	if (strcmp(found, expected) == 0)
@@ -655,13 +649,11 @@ paxos_identity_check_address(void)
 		AllocSetContextCreate(CurrentMemoryContext, "paxos own address", ALLOCSET_SMALL_SIZES);
 	MemoryContext old;
 	PaxosMember self;
-	PaxosMember *found;
-	PaxosConn *conn;
-	PGresult *res;
-	char *error = NULL;
+	char *error;
 	const char *params[1];
-	bool twin = false;
-	bool known = false;
+	const char *is_this;
+	bool twin;
+	bool known;
 
 	StartTransactionCommand();
 	known = paxos_node_member(paxos_shared->node_id, &self);
@@ -670,24 +662,12 @@ paxos_identity_check_address(void)
 		return true;
 
 	old = MemoryContextSwitchTo(cxt);
-	found = palloc(sizeof(PaxosMember));
-	*found = self;
 	params[0] = psprintf(UINT64_FORMAT, paxos_shared->instance);
-	conn = paxos_conn_open(found->conninfo, ADDRESS_TIMEOUT_MS, true, &error);
-	if (conn != NULL)
-	{
-		res = paxos_conn_exec(conn, "SELECT paxos.is_instance($1::bigint)", 1, params, 0,
-							  ADDRESS_TIMEOUT_MS, &error);
-		if (res != NULL && PQresultStatus(res) == PGRES_TUPLES_OK && PQntuples(res) == 1)
-			twin = strcmp(PQgetvalue(res, 0, 0), "f") == 0;
-		else
-			known = false;
-		if (res != NULL)
-			PQclear(res);
-		paxos_conn_close(conn);
-	}
-	else
-		known = false;
+	is_this =
+		paxos_conn_ask_once(paxos_conn_open(self.conninfo, ADDRESS_TIMEOUT_MS, true, &error),
+							"SELECT paxos.is_instance($1::bigint)", 1, params, ADDRESS_TIMEOUT_MS);
+	known = is_this != NULL;
+	twin = known && strcmp(is_this, "f") == 0;
 	MemoryContextSwitchTo(old);
 	MemoryContextDelete(cxt);
 

@@ -192,7 +192,7 @@ new_id(const PaxosMemberList *members, bool default_name)
 
 /* 'replaces': a member that goes in the same change; 0: nobody. */
 static px_node
-add(const char *conninfo, const char *name, bool voter, px_node replaces, bool force)
+add(const char *conninfo, const char *name, bool voter, px_node replaces)
 {
 	PaxosMemberList members;
 	PaxosMemberList wanted;
@@ -229,19 +229,11 @@ add(const char *conninfo, const char *name, bool voter, px_node replaces, bool f
 	strlcpy(m->conninfo, conninfo, sizeof(m->conninfo));
 	strlcpy(m->name, name != NULL ? name : psprintf("node%u", m->node), sizeof(m->name));
 	paxos_members_check_name(&wanted, NULL, name != NULL ? name : m->name);
+
+	/* without the one that goes, which may be the very server that comes */
+	introduce(&wanted, m);
 	wanted.n++;
-
-	{
-		PaxosMemberList reachable = members;
-
-		/* the one that goes may be the very server that comes */
-		reachable.n = 0;
-		for (int i = 0; i < members.n; i++)
-			if (members.m[i].node != replaces)
-				reachable.m[reachable.n++] = members.m[i];
-		introduce(&reachable, m);
-	}
-	(void) paxos_members_propose(&members, &wanted, force);
+	(void) paxos_members_propose(&members, &wanted, false);
 
 	/* introduce() has checked that.  The newcomer may fail before it greets anybody. */
 	paxos_peer_memory_init_version(m->node, paxos_protocol_max);
@@ -261,62 +253,40 @@ paxos_add_member(PG_FUNCTION_ARGS)
 				 "Pass the connection string of the new server, and true or false for voter.")));
 	PG_RETURN_INT32(add(text_to_cstring(PG_GETARG_TEXT_PP(0)),
 						PG_ARGISNULL(1) ? NULL : text_to_cstring(PG_GETARG_TEXT_PP(1)),
-						PG_GETARG_BOOL(2), 0, false));
+						PG_GETARG_BOOL(2), 0));
 }
 
 /* Is a member in good standing at work under this member's own address? */
 static bool
 is_at_work(px_node node)
 {
+	const char *params[] = {paxos_uuid_text(&paxos_shared->cluster_id), psprintf("%u", node)};
 	PaxosMemberList members;
-	bool at_work = false;
+	char *error;
 
 	paxos_members_now(&members);
 	for (int i = 0; i < members.n; i++)
 	{
-		const char *params[2];
-		char *error = NULL;
-		PaxosConn *conn;
-		PGresult *res;
-
-		if (members.m[i].node != node)
-			continue;
-		conn = paxos_form_connect(members.m[i].conninfo, &error);
-		if (conn == NULL)
-			break;
-		params[0] = paxos_uuid_text(&paxos_shared->cluster_id);
-		params[1] = psprintf("%u", node);
-		res = paxos_conn_exec(conn,
-							  "SELECT FROM paxos.node_status() WHERE cluster_id = $1::uuid AND "
-							  "node_id = $2::int AND state = 'member'",
-							  2, params, 0, PATIENCE_MS, &error);
-		at_work = res != NULL && PQresultStatus(res) == PGRES_TUPLES_OK && PQntuples(res) == 1;
-		PQclear(res);
-		paxos_conn_close(conn);
+		if (members.m[i].node == node)
+			return paxos_conn_ask_once(
+					   paxos_form_connect(members.m[i].conninfo, &error),
+					   "SELECT true FROM paxos.node_status() WHERE cluster_id = $1::uuid AND "
+					   "node_id = $2::int AND state = 'member'",
+					   2, params, PATIENCE_MS) != NULL;
 	}
-	return at_work;
+	return false;
 }
 
 /* When the server at that address was started, if it is in no cluster; otherwise NULL. */
 static char *
 start_of_free_server(const char *conninfo)
 {
-	char *error = NULL;
-	PaxosConn *conn = paxos_form_connect(conninfo, &error);
-	char *start = NULL;
-	PGresult *res;
+	char *error;
 
-	if (conn == NULL)
-		return NULL;
-	res = paxos_conn_exec(
-		conn,
+	return paxos_conn_ask_once(
+		paxos_form_connect(conninfo, &error),
 		"SELECT extract(epoch FROM pg_postmaster_start_time()) FROM paxos.node_status() WHERE node_id IS NULL",
-		0, NULL, 0, PATIENCE_MS, &error);
-	if (res != NULL && PQresultStatus(res) == PGRES_TUPLES_OK && PQntuples(res) == 1)
-		start = paxos_form_field(res, 0);
-	PQclear(res);
-	paxos_conn_close(conn);
-	return start;
+		0, NULL, PATIENCE_MS);
 }
 
 /*
@@ -386,5 +356,5 @@ paxos_sql_readmit(PG_FUNCTION_ARGS)
 		if (members.m[i].node != old && strcmp(members.m[i].name, name) == 0)
 			name = NULL;
 	}
-	PG_RETURN_INT32(add(conninfo, name, voter, old, false));
+	PG_RETURN_INT32(add(conninfo, name, voter, old));
 }

@@ -19,6 +19,7 @@
 #include "utils/acl.h"
 #include "utils/uuid.h"
 
+#include "acceptor/caller.h"
 #include "acceptor/node_row.h"
 #include "admin/cluster_key.h"
 #include "base/require.h"
@@ -47,9 +48,7 @@ paxos_cluster_key(const char *purpose, PaxosClusterKey *key)
 
 	paxos_require_preload();
 	paxos_require_started();
-	LWLockAcquire(paxos_identity_lock, LW_SHARED);
-	cluster_id = paxos_shared->cluster_id;
-	LWLockRelease(paxos_identity_lock);
+	cluster_id = paxos_own_cluster_id();
 	if (paxos_cluster_is_elsewhere())
 		cluster_id = none;
 

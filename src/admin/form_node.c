@@ -272,15 +272,9 @@ paxos_form_reach(PG_FUNCTION_ARGS)
 					(errcode(ERRCODE_SQLCLIENT_UNABLE_TO_ESTABLISH_SQLCONNECTION),
 					 errmsg("could not connect to \"%s\" from this server", conninfos[i]),
 					 errdetail_internal("%s", error), errhint("%s", paxos_form_connect_hint)));
-		result = paxos_conn_exec(conn, "SELECT attempt::text, index FROM paxos.form_identity()", 0,
-								 NULL, 0, PAXOS_FORM_TIMEOUT_MS, &error);
-		if (result == NULL || PQresultStatus(result) != PGRES_TUPLES_OK)
-		{
-			if (result != NULL)
-			{
-				error = pchomp(PQresultErrorMessage(result));
-				PQclear(result);
-			}
+		result = paxos_conn_query(conn, "SELECT attempt::text, index FROM paxos.form_identity()", 0,
+								  NULL, PAXOS_FORM_TIMEOUT_MS, &error);
+		if (result == NULL)
 			ereport(
 				ERROR,
 				(errcode(ERRCODE_CONNECTION_EXCEPTION),
@@ -288,7 +282,6 @@ paxos_form_reach(PG_FUNCTION_ARGS)
 				 errdetail_internal("%s", error),
 				 errhint(
 					 "Use addresses that lead to the same server and database from every node.")));
-		}
 		right =
 			strcmp(PQgetvalue(result, 0, 0), attempt) == 0 && atoi(PQgetvalue(result, 0, 1)) == i;
 		PQclear(result);

@@ -434,21 +434,14 @@ paxos_detach_database(PG_FUNCTION_ARGS)
 static void
 require_own_address(const char *conninfo)
 {
-	char *error = NULL;
-	PaxosConn *conn = paxos_form_connect(conninfo, &error);
+	char *error;
 	const char *params[] = {psprintf(UINT64_FORMAT, paxos_shared->instance)};
-	PGresult *res;
-	bool elsewhere;
+	const char *is_this =
+		paxos_conn_ask_once(paxos_form_connect(conninfo, &error),
+							"SELECT paxos.is_instance($1::bigint)", 1, params, READMIT_TIMEOUT_MS);
 
-	if (conn == NULL)
-		return; /* the member that takes this server in will say so */
-	res = paxos_conn_exec(conn, "SELECT paxos.is_instance($1::bigint)", 1, params, 0,
-						  READMIT_TIMEOUT_MS, &error);
-	elsewhere = res != NULL && PQresultStatus(res) == PGRES_TUPLES_OK && PQntuples(res) == 1 &&
-				strcmp(PQgetvalue(res, 0, 0), "f") == 0;
-	PQclear(res);
-	paxos_conn_close(conn);
-	if (elsewhere)
+	/* If there is no answer, the member that takes this server in will say so. */
+	if (is_this != NULL && strcmp(is_this, "f") == 0)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 						errmsg("this node's connection string leads to another server"),
 						errdetail("It is \"%s\".", conninfo),
@@ -459,22 +452,14 @@ require_own_address(const char *conninfo)
 static bool
 has_leader(const PaxosMember *member, const pg_uuid_t *cluster)
 {
-	char *error = NULL;
-	PaxosConn *conn = paxos_form_connect(member->conninfo, &error);
+	char *error;
 	const char *params[] = {paxos_uuid_text(cluster)};
-	PGresult *res;
-	bool found;
 
-	if (conn == NULL)
-		return false;
-	res = paxos_conn_exec(conn,
-						  "SELECT FROM paxos.status WHERE leader IS NOT NULL AND state = 'member'"
-						  " AND cluster_id = $1::uuid",
-						  1, params, 0, LEADER_WAIT_MS, &error);
-	found = res != NULL && PQresultStatus(res) == PGRES_TUPLES_OK && PQntuples(res) == 1;
-	PQclear(res);
-	paxos_conn_close(conn);
-	return found;
+	return paxos_conn_ask_once(
+			   paxos_form_connect(member->conninfo, &error),
+			   "SELECT true FROM paxos.status WHERE leader IS NOT NULL AND state = 'member'"
+			   " AND cluster_id = $1::uuid",
+			   1, params, LEADER_WAIT_MS) != NULL;
 }
 
 /*
@@ -600,14 +585,12 @@ paxos_rejoin(PG_FUNCTION_ARGS)
 									name,
 									voter ? "true" : "false"};
 
-			result = paxos_conn_exec(conn,
-									 "SELECT paxos.readmit($1::uuid, $2::int, $3::int, $4::text, "
-									 "$5::text, $6::boolean)",
-									 6, params, 0, READMIT_TIMEOUT_MS, &error);
+			result = paxos_conn_query(conn,
+									  "SELECT paxos.readmit($1::uuid, $2::int, $3::int, $4::text, "
+									  "$5::text, $6::boolean)",
+									  6, params, READMIT_TIMEOUT_MS, &error);
 		}
-		done = result != NULL && PQresultStatus(result) == PGRES_TUPLES_OK;
-		if (result != NULL && !done)
-			error = pchomp(PQresultErrorMessage(result));
+		done = result != NULL;
 		PQclear(result);
 		paxos_conn_close(conn);
 		if (done)

@@ -96,18 +96,13 @@ paxos_demote_member(PG_FUNCTION_ARGS)
 static void
 check_leads_to(const PaxosMember *m, const char *conninfo)
 {
-	FormNode node;
+	FormNode node = {.name = pstrdup(m->name), .conninfo = pstrdup(conninfo)};
 	pg_uuid_t cluster;
 
-	memset(&node, 0, sizeof(node));
-	node.name = pstrdup(m->name);
-	node.conninfo = pstrdup(conninfo);
 	paxos_form_survey(&node);
 	paxos_form_probe_node(&node);
 	paxos_conn_close(node.conn);
-	LWLockAcquire(paxos_identity_lock, LW_SHARED);
-	cluster = paxos_shared->cluster_id;
-	LWLockRelease(paxos_identity_lock);
+	cluster = paxos_own_cluster_id();
 	if (!node.recorded || memcmp(&node.cluster, &cluster, sizeof(cluster)) != 0 ||
 		node.node_id != m->node)
 		ereport(
@@ -206,28 +201,17 @@ paxos_transfer_leadership(PG_FUNCTION_ARGS)
 		if (leader != 0 && (from == 0 || paxos_now_us() > again_at))
 		{
 			px_node asked;
-			PaxosConn *conn = paxos_leader_connect(&asked);
-			char *error = NULL;
-			PGresult *result = NULL;
+			const char *params[] = {cluster, version, self, psprintf("%u", to)};
+			const char *leads =
+				paxos_conn_ask_once(paxos_leader_connect(&asked),
+									"SELECT paxos.transfer($1::uuid, $2::int, $3::int, $4::int)", 4,
+									params, PAXOS_FORM_TIMEOUT_MS);
 
-			if (conn != NULL)
-			{
-				const char *params[] = {cluster, version, self, psprintf("%u", to)};
-
-				result = paxos_conn_exec(conn,
-										 "SELECT paxos.transfer($1::uuid, $2::int, $3::int, "
-										 "$4::int)",
-										 4, params, 0, PAXOS_FORM_TIMEOUT_MS, &error);
-			}
-			if (result != NULL && PQresultStatus(result) == PGRES_TUPLES_OK &&
-				PQgetvalue(result, 0, 0)[0] == 't')
+			if (leads != NULL && leads[0] == 't')
 			{
 				from = asked;
 				again_at = paxos_now_us() + 2 * (px_usec) paxos_election_timeout_ms * 1000;
 			}
-			PQclear(result);
-			if (conn != NULL)
-				paxos_conn_close(conn);
 		}
 		paxos_leader_await();
 	}

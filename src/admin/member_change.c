@@ -67,11 +67,7 @@ members_of_value(px_bytes value, PaxosMemberList *members)
 		PaxosMember *m = &members->m[members->n++];
 
 		memset(m, 0, sizeof(*m));
-		m->node = member.node;
-		m->voter = member.voter;
-		m->joining = member.joining;
-		strlcpy(m->name, member.name, sizeof(m->name));
-		strlcpy(m->conninfo, member.conninfo, sizeof(m->conninfo));
+		paxos_member_of(&member, m);
 	}
 }
 
@@ -297,20 +293,18 @@ paxos_members_propose(const PaxosMemberList *before, PaxosMemberList *wanted, bo
 									force ? "true" : "false",
 									psprintf("%d", left_ms)};
 
-			answer = paxos_conn_exec(conn,
-									 "SELECT result, slot, why FROM paxos.configure($1::uuid, "
-									 "$2::int, $3::int, $4::bigint, $5::bytea, $6::boolean, "
-									 "$7::int)",
-									 7, params, 0, left_ms + 2000, &error);
+			answer = paxos_conn_query(conn,
+									  "SELECT result, slot, why FROM paxos.configure($1::uuid, "
+									  "$2::int, $3::int, $4::bigint, $5::bytea, $6::boolean, "
+									  "$7::int)",
+									  7, params, left_ms + 2000, &error);
 		}
-		if (answer != NULL && PQresultStatus(answer) == PGRES_TUPLES_OK)
+		if (answer != NULL)
 		{
 			result = (px_change_result) atoi(PQgetvalue(answer, 0, 0));
 			at = (px_slot) strtoull(PQgetvalue(answer, 0, 1), NULL, 10);
 			detail = paxos_form_field(answer, 2);
 		}
-		else if (answer != NULL)
-			error = pchomp(PQresultErrorMessage(answer));
 		PQclear(answer);
 		paxos_conn_close(conn);
 

@@ -107,17 +107,22 @@ typedef struct Row
 } Row;
 
 static void
-put_datum(Row *r, Datum d)
+put_if(Row *r, bool known, Datum d)
 {
 	r->values[r->n] = d;
-	r->nulls[r->n++] = false;
+	r->nulls[r->n++] = !known;
+}
+
+static void
+put_datum(Row *r, Datum d)
+{
+	put_if(r, true, d);
 }
 
 static void
 put_nothing(Row *r)
 {
-	r->values[r->n] = (Datum) 0;
-	r->nulls[r->n++] = true;
+	put_if(r, false, (Datum) 0);
 }
 
 static void
@@ -147,10 +152,13 @@ put_log_bytes(Row *r)
 		put_nothing(r);
 }
 
+/* A stamp of the log; 0 is null. */
 static void
-put_ms(Row *r, uint64 us)
+put_log_time(Row *r, uint64 us)
 {
-	put_datum(r, Float8GetDatum((double) us / 1000.0));
+	put_if(r, us != 0,
+		   TimestampTzGetDatum((TimestampTz) us -
+							   (POSTGRES_EPOCH_JDATE - UNIX_EPOCH_JDATE) * USECS_PER_DAY));
 }
 
 static Datum
@@ -240,10 +248,7 @@ paxos_status(PG_FUNCTION_ARGS)
 	put_datum(&r, BoolGetDatum(px_config_is_voter(&config, node_id)));
 	put_string(&r, proposing ? px_role_name(role) : "not running");
 	put_datum(&r, BoolGetDatum(proposing && ready));
-	if (leader != 0 && proposing)
-		put_datum(&r, Int32GetDatum(leader));
-	else
-		put_nothing(&r);
+	put_if(&r, leader != 0 && proposing, Int32GetDatum(leader));
 
 	/* Its own while it stands or leads, else the highest it has promised. */
 	if (ballot == 0)
@@ -260,18 +265,10 @@ paxos_status(PG_FUNCTION_ARGS)
 	digest = pg_hton64(digest); /* the same bytes on every processor */
 	paxos_disguise("running digest", &digest, sizeof(digest));
 	put_string(&r, psprintf("%016" PRIx64, pg_ntoh64(digest)));
-	if (log_time_us == 0)
-		put_nothing(&r);
-	else
-		put_datum(&r,
-				  TimestampTzGetDatum((TimestampTz) log_time_us -
-									  (POSTGRES_EPOCH_JDATE - UNIX_EPOCH_JDATE) * USECS_PER_DAY));
+	put_log_time(&r, log_time_us);
 	put_datum(&r, BoolGetDatum(learning));
 	put_datum(&r, BoolGetDatum(stuck));
-	if (stuck)
-		put_int64(&r, stuck_slot);
-	else
-		put_nothing(&r);
+	put_if(&r, stuck, Int64GetDatum((int64) stuck_slot));
 	put_string(&r, stuck ? paxos_confidential(stuck_why) : NULL);
 	put_log_bytes(&r);
 	put_datum(&r, Int32GetDatum(paxos_version_in_use()));
@@ -386,12 +383,9 @@ paxos_members(PG_FUNCTION_ARGS)
 		put_datum(&r, BoolGetDatum(p != NULL && p->connected));
 		put_datum(&r, BoolGetDatum(p != NULL && p->open));
 		heard = p != NULL ? last_contact(p, &acceptor, self) : 0;
-		if (heard != 0)
-			put_datum(&r, TimestampTzGetDatum(heard));
-		else
-			put_nothing(&r);
+		put_if(&r, heard != 0, TimestampTzGetDatum(heard));
 		if (p != NULL && p->rtt_us != 0)
-			put_ms(&r, p->rtt_us);
+			put_datum(&r, Float8GetDatum((double) p->rtt_us / 1000.0));
 		else
 			put_nothing(&r);
 
@@ -400,22 +394,13 @@ paxos_members(PG_FUNCTION_ARGS)
 		{
 			put_int64(&r, applied);
 			put_int64(&r, durable);
-			if (acceptor.open && acceptor.positioned)
-				put_int64(&r, acceptor.next);
-			else
-				put_nothing(&r);
+			put_if(&r, acceptor.open && acceptor.positioned, Int64GetDatum((int64) acceptor.next));
 		}
 		else if (p != NULL && p->applied != 0)
 		{
 			put_int64(&r, p->applied);
-			if (p->durable != 0)
-				put_int64(&r, p->durable);
-			else
-				put_nothing(&r);
-			if (p->open)
-				put_int64(&r, p->next);
-			else
-				put_nothing(&r);
+			put_if(&r, p->durable != 0, Int64GetDatum((int64) p->durable));
+			put_if(&r, p->open, Int64GetDatum((int64) p->next));
 		}
 		else
 		{
@@ -427,10 +412,7 @@ paxos_members(PG_FUNCTION_ARGS)
 		/* libpq's own words: they name hosts, addresses and roles */
 		put_string(&r, p != NULL && !p->connected && may_read_stats ? p->last_error : NULL);
 		version = m->node == self ? paxos_protocol_max : paxos_peer_memory_version(m->node);
-		if (version != 0)
-			put_datum(&r, Int32GetDatum(version));
-		else
-			put_nothing(&r);
+		put_if(&r, version != 0, Int32GetDatum(version));
 		tuplestore_putvalues(rsinfo->setResult, rsinfo->setDesc, r.values, r.nulls);
 	}
 	return (Datum) 0;
@@ -458,16 +440,8 @@ paxos_member_kind(PG_FUNCTION_ARGS)
 		look.witness = paxos_witness;
 		look.leader_priority = paxos_leader_priority();
 	}
-	if (look.known)
-	{
-		put_datum(&r, BoolGetDatum(look.witness));
-		put_datum(&r, Int32GetDatum(look.leader_priority));
-	}
-	else
-	{
-		put_nothing(&r);
-		put_nothing(&r);
-	}
+	put_if(&r, look.known, BoolGetDatum(look.witness));
+	put_if(&r, look.known, Int32GetDatum(look.leader_priority));
 	return row_datum(fcinfo, &r);
 }
 
@@ -760,12 +734,7 @@ paxos_log_entries(PG_FUNCTION_ARGS)
 			put_string(&r, ballot_text(entries[i].ballot));
 			put_datum(&r, BoolGetDatum(entries[i].chosen || entries[i].slot <= acceptor.chosen));
 			put_string(&r, kind);
-			if (log_time_us == 0)
-				put_nothing(&r);
-			else
-				put_datum(&r, TimestampTzGetDatum((TimestampTz) log_time_us -
-												  (POSTGRES_EPOCH_JDATE - UNIX_EPOCH_JDATE) *
-													  USECS_PER_DAY));
+			put_log_time(&r, log_time_us);
 			put_string(&r, origins.data);
 			put_datum(&r, Int32GetDatum(commands));
 			put_datum(&r, Int32GetDatum((int32) entries[i].value.len));

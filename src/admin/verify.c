@@ -171,16 +171,14 @@ ask_member(const PaxosMember *m, px_slot slot, int64 table_id, px_usec deadline)
 	for (;;)
 	{
 		PGresult *res =
-			paxos_conn_exec(conn,
-							"SELECT * FROM paxos.verified($1::uuid, $2::int, $3::int, $4::bigint, "
-							"$5::bigint)",
-							5, params, 0, Max(paxos_connect_timeout_ms, 1000), &error);
+			paxos_conn_query(conn,
+							 "SELECT * FROM paxos.verified($1::uuid, $2::int, $3::int, $4::bigint, "
+							 "$5::bigint)",
+							 5, params, Max(paxos_connect_timeout_ms, 1000), &error);
 
-		if (res == NULL || PQresultStatus(res) != PGRES_TUPLES_OK)
+		if (res == NULL)
 		{
-			report.note = res == NULL ? (error != NULL ? error : pstrdup("no answer"))
-									  : pchomp(PQresultErrorMessage(res));
-			PQclear(res);
+			report.note = error != NULL ? error : pstrdup("no answer");
 			break;
 		}
 		if (PQntuples(res) > 0)

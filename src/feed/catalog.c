@@ -20,6 +20,7 @@
 #include "utils/fmgroids.h"
 #include "utils/hsearch.h"
 #include "utils/inval.h"
+#include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
@@ -28,6 +29,7 @@
 #include "base/invalidation.h"
 #include "base/own_scan.h"
 #include "feed/catalog.h"
+#include "tables/missing.h"
 #include "tables/table.h"
 
 /* Columns of paxos.recorded; src/sql/1.1/90-change.sql. */
@@ -198,4 +200,24 @@ paxos_is_recorded(Oid relid)
 	entry = hash_search(known, &relid, HASH_ENTER, NULL);
 	entry->recorded = is;
 	return is;
+}
+
+int64
+paxos_feed_table_id(Oid relid)
+{
+	char kind = get_rel_relkind(relid);
+	int64 table_id = paxos_table_id(relid);
+
+	if (kind == '\0')
+		paxos_raise_missing_table(relid);
+	if (table_id == 0)
+		ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
+						errmsg("\"%s\" is not a consensus table", get_rel_name(relid))));
+	if (kind == RELKIND_PARTITIONED_TABLE)
+		ereport(ERROR,
+				(errcode(ERRCODE_WRONG_OBJECT_TYPE),
+				 errmsg("\"%s\" is a partitioned table, whose rows are those of its partitions",
+						get_rel_name(relid)),
+				 errhint("Name the partition.")));
+	return table_id;
 }

@@ -42,4 +42,7 @@ extern bool paxos_recorded_read(int64 table_id, Snapshot snapshot, PaxosRecorded
 /* Replace it, or (NULL) delete it. */
 extern void paxos_recorded_write(int64 table_id, const PaxosRecorded *recorded);
 
+/* The number of a consensus table that has rows of its own.  An error for any other relation. */
+extern int64 paxos_feed_table_id(Oid relid);
+
 #endif /* PAXOS_FEED_CATALOG_H */

@@ -58,20 +58,8 @@ keep_us(const Interval *keep)
 static int64
 table_to_record(Oid relid)
 {
-	char kind = get_rel_relkind(relid);
-	int64 table_id = paxos_table_id(relid);
+	int64 table_id = paxos_feed_table_id(relid);
 
-	if (kind == '\0')
-		paxos_raise_missing_table(relid);
-	if (table_id == 0)
-		ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
-						errmsg("\"%s\" is not a consensus table", get_rel_name(relid))));
-	if (kind == RELKIND_PARTITIONED_TABLE)
-		ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
-						errmsg("\"%s\" is a partitioned table, whose rows are those of its "
-							   "partitions",
-							   get_rel_name(relid)),
-						errhint("Name the partition.")));
 	if (table_id == PAXOS_KV_VERSION_TABLE_ID)
 		ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
 						errmsg("changes of %s are not recorded", "paxos.kv_version"),

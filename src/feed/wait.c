@@ -39,27 +39,6 @@ paxos_wait_us(const Interval *wait)
 	return wait->month < 0 || wait->day < 0 || wait->time < 0 ? 0 : (px_usec) wait->time;
 }
 
-static int64
-table_to_watch(Oid relid)
-{
-	char kind = get_rel_relkind(relid);
-	int64 table_id = paxos_table_id(relid);
-
-	if (kind == '\0')
-		paxos_raise_missing_table(relid);
-	if (kind == RELKIND_PARTITIONED_TABLE && table_id != 0)
-		ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
-						errmsg("\"%s\" is a partitioned table, whose rows are those of its "
-							   "partitions",
-							   get_rel_name(relid)),
-						errhint("Name the partition.")));
-	if (table_id == 0)
-		ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
-						errmsg("\"%s\" is not a consensus table", get_rel_name(relid))));
-	paxos_require_select(relid, false);
-	return table_id;
-}
-
 /* paxos_wait(tbl regclass, since bigint, wait interval) */
 Datum
 paxos_wait(PG_FUNCTION_ARGS)
@@ -79,7 +58,8 @@ paxos_wait(PG_FUNCTION_ARGS)
 				 errdetail("Other transactions would be blocked during the wait."),
 				 errhint("Call it in an autocommit statement.")));
 	paxos_require_argument(fcinfo, 0, "table");
-	table_id = table_to_watch(PG_GETARG_OID(0));
+	table_id = paxos_feed_table_id(PG_GETARG_OID(0));
+	paxos_require_select(PG_GETARG_OID(0), false);
 	deadline = paxos_now_us() +
 			   (PG_ARGISNULL(2) ? PAXOS_LONGEST_WAIT_US : paxos_wait_us(PG_GETARG_INTERVAL_P(2)));
 

@@ -147,7 +147,6 @@ input_text(PaxosApiColumn *c, JsonbValue *v)
 					errmsg("a JSON %s cannot be a value of type %s",
 						   JsonContainerIsArray(v->val.binary.data) ? "array" : "object",
 						   format_type_be(c->type))));
-	return NULL; /* keep compiler quiet */
 }
 
 static void
@@ -314,7 +313,6 @@ resolve_name(PaxosApiTable *t, const char *what, const OpName *ops, uint8 plain,
 			 ? errhint("Write \"column\", \"column +=\", \"column -=\" or \"column default\".")
 			 : errhint(
 				   "Write \"column\", or \"column\", a space and one of =, <>, <, <=, >, >=.")));
-	return NULL; /* keep compiler quiet */
 }
 
 static PaxosApiList

@@ -251,20 +251,20 @@ ask(const PaxosMember *member, px_slot from, px_slot to, px_entry **entries, int
 	return res;
 }
 
-bool
-paxos_catchup_fetch(px_slot from, px_slot to, px_node prefer)
+/*
+ * Stores what the first member that has 'from' gives.  If 'first' is not NULL it gets that entry, with a value in the
+ * memory of 'where'.
+ */
+static bool
+fetch(px_slot from, px_slot to, px_node prefer, MemoryContext where, px_entry *first)
 {
 	MemoryContext cxt =
 		AllocSetContextCreate(CurrentMemoryContext, "paxos fetch", ALLOCSET_DEFAULT_SIZES);
 	MemoryContext old = MemoryContextSwitchTo(cxt);
 	bool stored = false;
 	ListCell *lc;
-	List *members;
 
-	/* While it gives, the member at hand is asked on. */
-	all_cut = false;
-	members = members_to_ask(conn != NULL ? conn_node : prefer, cxt);
-	foreach (lc, members)
+	foreach (lc, members_to_ask(prefer, cxt))
 	{
 		PaxosMember *member = lfirst(lc);
 		px_entry *entries;
@@ -276,6 +276,12 @@ paxos_catchup_fetch(px_slot from, px_slot to, px_node prefer)
 		res = ask(member, from, to, &entries, &n);
 		if (res == NULL)
 			continue;
+		if (first != NULL)
+		{
+			*first = entries[0];
+			first->value.data = memcpy(MemoryContextAlloc(where, first->value.len),
+									   first->value.data, first->value.len);
+		}
 		PG_TRY();
 		{
 			paxos_log_store_fetched(entries, n);
@@ -288,14 +294,11 @@ paxos_catchup_fetch(px_slot from, px_slot to, px_node prefer)
 		stored = true;
 		break;
 	}
+
 	MemoryContextSwitchTo(old);
 	MemoryContextDelete(cxt);
-
 	if (stored)
-	{
-		all_cut = false;
 		succeeded();
-	}
 	else
 	{
 		paxos_catchup_close();
@@ -305,53 +308,18 @@ paxos_catchup_fetch(px_slot from, px_slot to, px_node prefer)
 }
 
 bool
+paxos_catchup_fetch(px_slot from, px_slot to, px_node prefer)
+{
+	/* While it gives, the member at hand is asked on. */
+	all_cut = false;
+	if (!fetch(from, to, conn != NULL ? conn_node : prefer, NULL, NULL))
+		return false;
+	all_cut = false; /* another member may have said so */
+	return true;
+}
+
+bool
 paxos_catchup_entry(px_slot position, MemoryContext where, px_entry *entry)
 {
-	MemoryContext cxt =
-		AllocSetContextCreate(CurrentMemoryContext, "paxos fetch", ALLOCSET_DEFAULT_SIZES);
-	MemoryContext old = MemoryContextSwitchTo(cxt);
-	bool found = false;
-	ListCell *lc;
-	List *members;
-
-	members = members_to_ask(0, cxt);
-	foreach (lc, members)
-	{
-		PaxosMember *member = lfirst(lc);
-		px_entry *entries;
-		int n;
-		PGresult *res;
-		uint8_t *copy;
-
-		CHECK_FOR_INTERRUPTS();
-		last_asked = member->node;
-		res = ask(member, position, position, &entries, &n);
-		if (res == NULL)
-			continue;
-		copy = MemoryContextAlloc(where, entries[0].value.len);
-		memcpy(copy, entries[0].value.data, entries[0].value.len);
-		*entry = entries[0];
-		entry->value.data = copy;
-		PG_TRY();
-		{
-			paxos_log_store_fetched(entries, 1);
-		}
-		PG_FINALLY();
-		{
-			PQclear(res);
-		}
-		PG_END_TRY();
-		found = true;
-		break;
-	}
-	MemoryContextSwitchTo(old);
-	MemoryContextDelete(cxt);
-	if (found)
-		succeeded();
-	else
-	{
-		paxos_catchup_close();
-		failed();
-	}
-	return found;
+	return fetch(position, position, 0, where, entry);
 }

@@ -112,31 +112,20 @@ connect_to(px_node node)
 }
 
 static PGresult *
-query(const char *sql, int n_params, const char *const *params)
-{
-	char *error = NULL;
-
-	return paxos_conn_exec(conn, sql, n_params, params, 0, paxos_connect_timeout_ms, &error);
-}
-
-static bool
-is_one_row(const PGresult *res)
-{
-	return res != NULL && PQresultStatus(res) == PGRES_TUPLES_OK && PQntuples(res) == 1;
-}
-
-static PGresult *
 ask(px_node node, px_slot slot, int64 question)
 {
 	char *params[5];
+	char *error;
 
 	(void) paxos_caller_arguments(&params[0], &params[1], &params[2]);
 	params[1] = psprintf("%d", paxos_version_with(node));
 	params[3] = psprintf(UINT64_FORMAT, slot);
 	params[4] = psprintf(INT64_FORMAT, question);
-	return query("SELECT row_count, digest"
-				 " FROM paxos.verified($1::uuid, $2::int, $3::int, $4::bigint, $5::bigint)",
-				 lengthof(params), (const char *const *) params);
+	return paxos_conn_query(
+		conn,
+		"SELECT row_count, digest"
+		" FROM paxos.verified($1::uuid, $2::int, $3::int, $4::bigint, $5::bigint)",
+		lengthof(params), (const char *const *) params, paxos_connect_timeout_ms, &error);
 }
 
 /* An older build would take the request for an order. */
@@ -149,7 +138,7 @@ paxos_report_interrupt(const PaxosFailureRecord *about, px_node node)
 	if (paxos_version_with(node) < PAXOS_VERSION_1_3 || !connect_to(node))
 		return false;
 	res = ask(node, about->slot, paxos_failure_interruption(about->command));
-	interrupts = is_one_row(res) && strcmp(PQgetvalue(res, 0, 0), "1") == 0;
+	interrupts = res != NULL && PQntuples(res) == 1 && strcmp(PQgetvalue(res, 0, 0), "1") == 0;
 	PQclear(res);
 	paxos_report_close();
 	return interrupts;
@@ -165,7 +154,7 @@ paxos_report_ask(const PaxosFailureRecord *about, px_report *report)
 	res = ask(report->node, about->slot,
 			  paxos_failure_question(about->command,
 									 px_record_fails(about->state) ? about->sqlstate : 0));
-	if (is_one_row(res))
+	if (res != NULL && PQntuples(res) == 1)
 	{
 		char *rest;
 

@@ -35,6 +35,7 @@
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
+#include "acceptor/caller.h"
 #include "acceptor/journal.h"
 #include "acceptor/journal_upkeep.h"
 #include "acceptor/lock.h"
@@ -91,6 +92,23 @@ log_error(const char *what)
 	ereport(LOG, (errmsg("paxos learner: %s: %s", what, edata->message)));
 	FreeErrorData(edata);
 }
+
+/* Such work.  After an error, 'what' is logged with its message, and 'on_error' is executed. */
+#define TRY_WORK(statement, what, on_error)      \
+	do                                           \
+	{                                            \
+		PG_TRY();                                \
+		{                                        \
+			statement;                           \
+		}                                        \
+		PG_CATCH();                              \
+		{                                        \
+			log_error(what);                     \
+			on_error;                            \
+		}                                        \
+		PG_END_TRY();                            \
+		MemoryContextSwitchTo(TopMemoryContext); \
+	} while (0)
 
 /*
  * This node is no member any more.  What it knows to be chosen it still applies, for its
@@ -174,9 +192,7 @@ look_around(void)
 		 * gone since we looked last: it is a member again, but of another one,
 		 * and what was loaded belongs to the former.
 		 */
-		LWLockAcquire(paxos_identity_lock, LW_SHARED);
-		cluster_id = paxos_shared->cluster_id;
-		LWLockRelease(paxos_identity_lock);
+		cluster_id = paxos_own_cluster_id();
 
 		if (!paxos_takes_part(now))
 			paxos_learner.loaded = paxos_learner.loaded && now == PAXOS_REMOVED &&
@@ -419,16 +435,8 @@ ask_whether_removed(void)
 static void
 save_memory(void)
 {
-	PG_TRY();
-	{
-		(void) paxos_peer_memory_save();
-	}
-	PG_CATCH();
-	{
-		log_error("could not store the state of other members");
-	}
-	PG_END_TRY();
-	MemoryContextSwitchTo(TopMemoryContext);
+	TRY_WORK((void) paxos_peer_memory_save(), "could not store the state of other members",
+			 (void) 0);
 }
 
 /* A little of what the log can do without.  True if there is more. */
@@ -437,17 +445,7 @@ truncate_some(void)
 {
 	volatile bool more = false;
 
-	PG_TRY();
-	{
-		more = paxos_truncate_some();
-	}
-	PG_CATCH();
-	{
-		log_error("could not truncate the log");
-		paxos_truncate_failed();
-	}
-	PG_END_TRY();
-	MemoryContextSwitchTo(TopMemoryContext);
+	TRY_WORK(more = paxos_truncate_some(), "could not truncate the log", paxos_truncate_failed());
 	return more;
 }
 
@@ -461,17 +459,8 @@ look_after_journal(void)
 
 	if (!paxos_journal_upkeep_is_due() || paxos_now_us() < retry_at)
 		return;
-	PG_TRY();
-	{
-		paxos_journal_upkeep();
-	}
-	PG_CATCH();
-	{
-		log_error("could not move the journal to the log table");
-		retry_at = paxos_now_us() + (px_usec) QUIET_LOOK_MS * 1000;
-	}
-	PG_END_TRY();
-	MemoryContextSwitchTo(TopMemoryContext);
+	TRY_WORK(paxos_journal_upkeep(), "could not move the journal to the log table",
+			 retry_at = paxos_now_us() + (px_usec) QUIET_LOOK_MS * 1000);
 }
 
 /* Some of the parts of sets that are over.  True if there is more. */
@@ -482,16 +471,8 @@ sweep_parts(void)
 
 	if (paxos_learner.turn_given)
 		return false;
-	PG_TRY();
-	{
-		more = paxos_part_sweep(&paxos_learner.committed);
-	}
-	PG_CATCH();
-	{
-		log_error("could not delete parts of write sets");
-	}
-	PG_END_TRY();
-	MemoryContextSwitchTo(TopMemoryContext);
+	TRY_WORK(more = paxos_part_sweep(&paxos_learner.committed),
+			 "could not delete parts of write sets", (void) 0);
 	return more;
 }
 
@@ -501,17 +482,8 @@ look_after_workers(void)
 {
 	volatile bool any = true;
 
-	PG_TRY();
-	{
-		any = paxos_parallel_look();
-	}
-	PG_CATCH();
-	{
-		log_error("could not manage parallel apply workers");
-		paxos_parallel_end_all();
-	}
-	PG_END_TRY();
-	MemoryContextSwitchTo(TopMemoryContext);
+	TRY_WORK(any = paxos_parallel_look(), "could not manage parallel apply workers",
+			 paxos_parallel_end_all());
 	return any;
 }
 
@@ -569,16 +541,8 @@ look_after_library(void)
 	if (!paxos_learner.library_changed || paxos_learner.turn_given || now < look_at)
 		return;
 	look_at = now + (px_usec) IDLE_LOOK_MS * 1000;
-	PG_TRY();
-	{
-		paxos_learner.library_changed = paxos_library_look(false);
-	}
-	PG_CATCH();
-	{
-		log_error("could not compare versions of collations");
-	}
-	PG_END_TRY();
-	MemoryContextSwitchTo(TopMemoryContext);
+	TRY_WORK(paxos_learner.library_changed = paxos_library_look(false),
+			 "could not compare versions of collations", (void) 0);
 	if (!paxos_learner.library_changed)
 		paxos_learner.retry_at = 0;
 }

@@ -411,6 +411,34 @@ paxos_conn_exec(PaxosConn *c, const char *sql, int n_params, const char *const *
 	return NULL;
 }
 
+PGresult *
+paxos_conn_query(PaxosConn *c, const char *sql, int n_params, const char *const *params,
+				 int timeout_ms, char **error)
+{
+	PGresult *result = paxos_conn_exec(c, sql, n_params, params, 0, timeout_ms, error);
+
+	if (result == NULL || PQresultStatus(result) == PGRES_TUPLES_OK)
+		return result;
+	*error = pchomp(PQresultErrorMessage(result));
+	PQclear(result);
+	return NULL;
+}
+
+char *
+paxos_conn_ask_once(PaxosConn *c, const char *sql, int n_params, const char *const *params,
+					int timeout_ms)
+{
+	char *error;
+	PGresult *result =
+		c != NULL ? paxos_conn_query(c, sql, n_params, params, timeout_ms, &error) : NULL;
+	char *value =
+		result != NULL && PQntuples(result) == 1 ? pstrdup(PQgetvalue(result, 0, 0)) : NULL;
+
+	PQclear(result);
+	paxos_conn_close(c);
+	return value;
+}
+
 static bool client_is_node = false;
 
 const char *

@@ -73,6 +73,17 @@ extern PGresult *paxos_conn_exec(PaxosConn *c, const char *sql, int n_params,
 								 const char *const *params, int result_format, int timeout_ms,
 								 char **error);
 
+/* The same for a query, in text format.  NULL and *error unless it has succeeded. */
+extern PGresult *paxos_conn_query(PaxosConn *c, const char *sql, int n_params,
+								  const char *const *params, int timeout_ms, char **error);
+
+/*
+ * Runs one query and closes the connection.  Returns the first value if the answer has exactly one row.  NULL
+ * otherwise, and if the connection is NULL.
+ */
+extern char *paxos_conn_ask_once(PaxosConn *c, const char *sql, int n_params,
+								 const char *const *params, int timeout_ms);
+
 /*
  * For who talks to many nodes at the same time, the same in halves.  connect() and send() begin, and
  * paxos_conn_wait() says which connection has come to the end of that, whatever came of it; then connected()

@@ -225,7 +225,6 @@ void
 paxos_take_forward_events(PaxosLife *life)
 {
 	PaxosPeerEvent pe;
-	px_event ev;
 
 	while (life->forward != NULL && paxos_peer_next(life->forward, &pe, life->now))
 	{
@@ -234,12 +233,10 @@ paxos_take_forward_events(PaxosLife *life)
 			life->status_stale = true; /* it came up, or went down */
 			continue;
 		}
-		memset(&ev, 0, sizeof(ev));
-		ev.kind = PX_EV_FORWARD_REPLY;
-		ev.node = life->forward->node;
 		pe.u.forward_reply.promised = paxos_acceptor_look().promised;
-		ev.u.forward_reply = &pe.u.forward_reply;
-		paxos_step(life, &ev);
+		paxos_step(life, &(px_event){.kind = PX_EV_FORWARD_REPLY,
+									 .node = life->forward->node,
+									 .u.forward_reply = &pe.u.forward_reply});
 	}
 }
 
@@ -254,7 +251,6 @@ check_identity(PaxosLife *life, const px_acceptor *acceptor)
 	PaxosMembership membership;
 	px_config config;
 	bool same;
-	px_event ev;
 
 	/*
 	 * Removed: a leader stays until the others have recorded that (the core says
@@ -297,10 +293,7 @@ check_identity(PaxosLife *life, const px_acceptor *acceptor)
 		life->config = config;
 		life->may_vote = px_config_is_voter(&config, life->self);
 		paxos_load_peers(life);
-		memset(&ev, 0, sizeof(ev));
-		ev.kind = PX_EV_CONFIG;
-		ev.u.config = &life->config;
-		paxos_step(life, &ev);
+		paxos_step(life, &(px_event){.kind = PX_EV_CONFIG, .u.config = &life->config});
 	}
 	return true;
 }
@@ -315,7 +308,6 @@ paxos_check_local(PaxosLife *life)
 	px_acceptor acceptor = paxos_acceptor_look();
 	px_local local;
 	px_origin origin;
-	px_event ev;
 	bool busy;
 	PaxosLearnerState learner = paxos_look_for_learner();
 
@@ -395,10 +387,7 @@ paxos_check_local(PaxosLife *life)
 		return true;
 	life->local = local;
 	life->local_told = true;
-	memset(&ev, 0, sizeof(ev));
-	ev.kind = PX_EV_LOCAL;
-	ev.u.local = &life->local;
-	paxos_step(life, &ev);
+	paxos_step(life, &(px_event){.kind = PX_EV_LOCAL, .u.local = &life->local});
 	return true;
 }
 
@@ -412,13 +401,8 @@ paxos_take_forwarded(PaxosLife *life)
 	/* as many as there may be at most: others must get their turn, too */
 	for (int i = 0; i < PX_MAX_INTAKE && paxos_queue_take_forward(&forward); i++)
 	{
-		px_event ev;
-
-		memset(&ev, 0, sizeof(ev));
-		ev.kind = PX_EV_FORWARD;
-		ev.node = forward.from;
-		ev.u.forward = &forward;
-		paxos_step(life, &ev);
+		paxos_step(life,
+				   &(px_event){.kind = PX_EV_FORWARD, .node = forward.from, .u.forward = &forward});
 		any = true;
 	}
 	MemoryContextSwitchTo(caller);

@@ -114,8 +114,7 @@ ask(px_node leader, int leading, volatile bool *agrees)
 	char *self;
 	char *error = NULL;
 	PaxosConn *conn;
-	PGresult *result;
-	bool answered;
+	const char *answer;
 
 	if (!paxos_node_member(leader, &member) ||
 		!paxos_caught_up_in_time(paxos_now_us() + LOOK_US / 2))
@@ -132,13 +131,10 @@ ask(px_node leader, int leading, volatile bool *agrees)
 		const char *params[] = {cluster, version, self, psprintf("%d", paxos_leader_priority()),
 								psprintf("%d", leading)};
 
-		result = paxos_conn_exec(conn, question, 5, params, 0, ANSWER_MS, &error);
+		answer = paxos_conn_ask_once(conn, question, 5, params, ANSWER_MS);
 	}
-	answered = result != NULL && PQresultStatus(result) == PGRES_TUPLES_OK;
-	*agrees = answered && PQgetvalue(result, 0, 0)[0] == 't';
-	PQclear(result);
-	paxos_conn_close(conn);
-	return answered;
+	*agrees = answer != NULL && answer[0] == 't';
+	return answer != NULL;
 }
 
 /* What goes wrong is no more than a member that does not lead. */

@@ -400,10 +400,5 @@ paxos_step(PaxosLife *life, px_event *ev)
 void
 paxos_step_simple(PaxosLife *life, px_event_kind kind, px_node node)
 {
-	px_event ev;
-
-	memset(&ev, 0, sizeof(ev));
-	ev.kind = kind;
-	ev.node = node;
-	paxos_step(life, &ev);
+	paxos_step(life, &(px_event){.kind = kind, .node = node});
 }

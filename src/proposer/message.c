@@ -15,6 +15,7 @@
 
 #include "catalog/pg_type.h"
 #include "lib/stringinfo.h"
+#include "libpq/pqformat.h"
 #include "port/pg_bswap.h"
 #include "utils/memutils.h"
 
@@ -214,14 +215,20 @@ paxos_peer_send_statements(PaxosPeer *peer, px_usec now)
 }
 
 static void
-add_fixed(Params *p, uint64 number_be, int len)
+add_bytes(Params *p, const void *data, int len)
 {
-	p->numbers[p->n] = number_be;
-	p->values[p->n] = (const char *) &p->numbers[p->n];
+	p->values[p->n] = data;
 	p->lengths[p->n] = len;
 	p->formats[p->n] = 1;
 	p->bytes += len;
 	p->n++;
+}
+
+static void
+add_fixed(Params *p, uint64 number_be, int len)
+{
+	p->numbers[p->n] = number_be;
+	add_bytes(p, &p->numbers[p->n], len);
 }
 
 static void
@@ -256,39 +263,28 @@ add_bool(Params *p, bool v)
 	add_fixed(p, u.number, 1);
 }
 
+/* The header of an array as array_send() writes it. */
 static void
-add_bytes(Params *p, const void *data, int len)
+begin_array(Oid element, int n)
 {
-	p->values[p->n] = data;
-	p->lengths[p->n] = len;
-	p->formats[p->n] = 1;
-	p->bytes += len;
-	p->n++;
+	resetStringInfo(&array_buf);
+	pq_sendint32(&array_buf, n > 0 ? 1 : 0); /* dimensions */
+	pq_sendint32(&array_buf, 0);             /* no NULLs */
+	pq_sendint32(&array_buf, element);
+	if (n > 0)
+	{
+		pq_sendint32(&array_buf, n);
+		pq_sendint32(&array_buf, 1); /* lower bound */
+	}
 }
 
-static void
-buf_word(StringInfo buf, uint32 v)
-{
-	v = pg_hton32(v);
-	appendBinaryStringInfo(buf, (const char *) &v, 4);
-}
-
-/* bytea[] as array_send() writes it. */
 static void
 add_bytea_array(Params *p, const px_bytes *values, int n)
 {
-	resetStringInfo(&array_buf);
-	buf_word(&array_buf, n > 0 ? 1 : 0); /* dimensions */
-	buf_word(&array_buf, 0);             /* no NULLs */
-	buf_word(&array_buf, BYTEAOID);
-	if (n > 0)
-	{
-		buf_word(&array_buf, n);
-		buf_word(&array_buf, 1); /* lower bound */
-	}
+	begin_array(BYTEAOID, n);
 	for (int i = 0; i < n; i++)
 	{
-		buf_word(&array_buf, values[i].len);
+		pq_sendint32(&array_buf, values[i].len);
 		appendBinaryStringInfo(&array_buf, (const char *) values[i].data, values[i].len);
 	}
 	add_bytes(p, array_buf.data, array_buf.len);
@@ -526,18 +522,11 @@ paxos_peer_send_digests(PaxosPeer *peer, px_usec now)
 		return;
 	add_header(peer, &p);
 	add_int8(&p, first);
-	resetStringInfo(&array_buf);
-	buf_word(&array_buf, 1);
-	buf_word(&array_buf, 0);
-	buf_word(&array_buf, INT8OID);
-	buf_word(&array_buf, n);
-	buf_word(&array_buf, 1);
+	begin_array(INT8OID, n);
 	for (int i = 0; i < n; i++)
 	{
-		uint64 v = pg_hton64(digests[i]);
-
-		buf_word(&array_buf, 8);
-		appendBinaryStringInfo(&array_buf, (const char *) &v, 8);
+		pq_sendint32(&array_buf, 8);
+		pq_sendint64(&array_buf, digests[i]);
 	}
 	add_bytes(&p, array_buf.data, array_buf.len);
 	peer->comparing = send_call(peer, PAXOS_MESSAGE_DIGESTS, &p, now) != NULL;

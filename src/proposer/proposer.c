@@ -324,15 +324,11 @@ hand_over(PaxosLife *life)
 static void
 take_requests(PaxosLife *life)
 {
-	px_event ev;
 	px_configure configure;
 
 	if (paxos_configure_take(&configure))
 	{
-		memset(&ev, 0, sizeof(ev));
-		ev.kind = PX_EV_CONFIGURE;
-		ev.u.configure = &configure;
-		paxos_step(life, &ev);
+		paxos_step(life, &(px_event){.kind = PX_EV_CONFIGURE, .u.configure = &configure});
 	}
 	if (*(volatile bool *) &paxos_shared->transfer_wanted)
 	{
@@ -369,7 +365,6 @@ promote_joiners(PaxosLife *life, const px_proposer_view *view)
 				peer->durable + CAUGHT_UP_SLOTS >= view->chosen)
 			{
 				MemoryContext caller = MemoryContextSwitchTo(life->pass_context);
-				px_event ev;
 				px_configure configure;
 
 				memset(&configure, 0, sizeof(configure));
@@ -377,10 +372,7 @@ promote_joiners(PaxosLife *life, const px_proposer_view *view)
 				configure.base = life->config.slot;
 				configure.value = paxos_configuration_promoting(
 					life->members, life->n_members, px_config_highest(&life->config), m->node);
-				memset(&ev, 0, sizeof(ev));
-				ev.kind = PX_EV_CONFIGURE;
-				ev.u.configure = &configure;
-				paxos_step(life, &ev);
+				paxos_step(life, &(px_event){.kind = PX_EV_CONFIGURE, .u.configure = &configure});
 				MemoryContextSwitchTo(caller);
 				MemoryContextReset(life->pass_context);
 				return;
