@@ -30,6 +30,7 @@
 
 #include "apply/row_image.h"
 #include "ddl/catalog/object.h"
+#include "values/row_json.h"
 
 /* Room for a number or a moment: more than PostgreSQL's MAXDATELEN. */
 #define TEXT_BYTES 160
@@ -49,61 +50,6 @@ append_by_postgres(StringInfo out, Oid type, Datum value)
 	fmgr_info_set_expr((Node *) &call, &function);
 	json = DatumGetTextPP(FunctionCall1(&function, value));
 	appendBinaryStringInfo(out, VARDATA_ANY(json), (int) VARSIZE_ANY_EXHDR(json));
-}
-
-static void
-append_columns(StringInfo out, TupleDesc desc, const Datum *values, const bool *nulls)
-{
-	bool any = false;
-
-	appendStringInfoChar(out, '{');
-	for (int i = 0; i < desc->natts; i++)
-	{
-		Form_pg_attribute att = TupleDescAttr(desc, i);
-
-		if (att->attisdropped)
-			continue;
-		if (any)
-			appendStringInfoChar(out, ',');
-		any = true;
-		escape_json(out, NameStr(att->attname));
-		appendStringInfoChar(out, ':');
-		append_value(out, att->atttypid, values[i], nulls[i]);
-	}
-	appendStringInfoChar(out, '}');
-}
-
-static void
-append_composite(StringInfo out, HeapTupleHeader header)
-{
-	TupleDesc desc =
-		lookup_rowtype_tupdesc(HeapTupleHeaderGetTypeId(header), HeapTupleHeaderGetTypMod(header));
-	HeapTupleData tuple = {.t_len = HeapTupleHeaderGetDatumLength(header), .t_data = header};
-	Datum *values = palloc_array(Datum, Max(desc->natts, 1));
-	bool *nulls = palloc_array(bool, Max(desc->natts, 1));
-
-	heap_deform_tuple(&tuple, desc, values, nulls);
-	append_columns(out, desc, values, nulls);
-	ReleaseTupleDesc(desc);
-}
-
-static void
-append_dimension(StringInfo out, ArrayType *array, int dimension, ArrayIterator elements)
-{
-	appendStringInfoChar(out, '[');
-	for (int i = 0; dimension < ARR_NDIM(array) && i < ARR_DIMS(array)[dimension]; i++)
-	{
-		Datum value;
-		bool isnull;
-
-		if (i > 0)
-			appendStringInfoChar(out, ',');
-		if (dimension + 1 < ARR_NDIM(array))
-			append_dimension(out, array, dimension + 1, elements);
-		else if (array_iterate(elements, &value, &isnull))
-			append_value(out, ARR_ELEMTYPE(array), value, isnull);
-	}
-	appendStringInfoChar(out, ']');
 }
 
 static bool
@@ -139,13 +85,9 @@ append_other(StringInfo out, Oid type, Datum value)
 	if (type < FirstNormalObjectId)
 		append_by_postgres(out, type, value);
 	else if (type_is_array(type))
-	{
-		ArrayType *array = DatumGetArrayTypeP(value);
-
-		append_dimension(out, array, 0, array_create_iterator(array, 0, NULL));
-	}
+		paxos_json_array(out, value, append_value);
 	else if (type_is_rowtype(type))
-		append_composite(out, DatumGetHeapTupleHeader(value));
+		paxos_json_composite(out, value, append_value);
 	else if (OidIsValid(output = trusted_cast(type)))
 	{
 		/* to_json() can check EXECUTE, and the privileges on an extension's functions are local. */
@@ -208,6 +150,7 @@ paxos_row_image(TupleTableSlot *row, bool as_record, MemoryContext where)
 			where, OidOutputFunctionCall(F_RECORD_OUT, ExecFetchSlotHeapTupleDatum(row)));
 	initStringInfo(&out);
 	slot_getallattrs(row);
-	append_columns(&out, row->tts_tupleDescriptor, row->tts_values, row->tts_isnull);
+	paxos_json_columns(&out, row->tts_tupleDescriptor, row->tts_values, row->tts_isnull,
+					   append_value);
 	return MemoryContextStrdup(where, out.data);
 }

@@ -227,7 +227,7 @@ apply_transaction(px_slot first, px_slot last, bool careful, px_value_view *judg
 	PushActiveSnapshot(GetTransactionSnapshot());
 	MemoryContextSwitchTo(paxos_learner.value_cxt);
 	replicated = paxos_replicated_open();
-	paxos_window_begin(&paxos_learner.committed);
+	paxos_window_begin();
 	paxos_part_begin();
 
 	for (px_slot slot = first; slot <= last; slot++)

@@ -154,7 +154,7 @@ load(void)
 /* ---- what the learner calls ---- */
 
 void
-paxos_window_begin(const PaxosReplicated *r)
+paxos_window_begin(void)
 {
 	if (!loaded)
 		load();

@@ -12,7 +12,7 @@
 #include "replicated/watermark.h"
 
 /* A transaction begins: what the table says is in memory. */
-extern void paxos_window_begin(const PaxosReplicated *r);
+extern void paxos_window_begin(void);
 
 /* A slot begins. */
 extern void paxos_window_slot(PaxosReplicated *r, px_slot slot);

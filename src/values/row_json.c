@@ -29,8 +29,6 @@
 #include "values/row_json.h"
 #include "values/value_text.h"
 
-static void put_value(StringInfo out, Oid type, Datum value, bool isnull);
-
 /* NaN and Infinity are no numbers of JSON. */
 static void
 put_number(StringInfo out, const char *text)
@@ -55,50 +53,37 @@ put_timestamp(StringInfo out, char *text)
 	escape_json(out, text);
 }
 
-/* One dimension after the other; 'at' counts the elements that have been written. */
 static void
-put_dimension(StringInfo out, Oid type, int n_dims, const int *dims, const Datum *elems,
-			  const bool *nulls, int *at)
+put_dimension(StringInfo out, ArrayType *array, int dimension, ArrayIterator elements,
+			  PaxosJsonWriter put)
 {
 	appendStringInfoChar(out, '[');
-	for (int i = 0; i < dims[0]; i++)
+	for (int i = 0; dimension < ARR_NDIM(array) && i < ARR_DIMS(array)[dimension]; i++)
 	{
+		Datum value;
+		bool isnull;
+
 		if (i > 0)
 			appendStringInfoChar(out, ',');
-		if (n_dims > 1)
-			put_dimension(out, type, n_dims - 1, dims + 1, elems, nulls, at);
-		else
-		{
-			put_value(out, type, elems[*at], nulls[*at]);
-			(*at)++;
-		}
+		if (dimension + 1 < ARR_NDIM(array))
+			put_dimension(out, array, dimension + 1, elements, put);
+		else if (array_iterate(elements, &value, &isnull))
+			put(out, ARR_ELEMTYPE(array), value, isnull);
 	}
 	appendStringInfoChar(out, ']');
 }
 
-static void
-put_array(StringInfo out, Datum value)
+void
+paxos_json_array(StringInfo out, Datum value, PaxosJsonWriter put)
 {
 	ArrayType *array = DatumGetArrayTypeP(value);
-	Oid type = ARR_ELEMTYPE(array);
-	int16 len;
-	bool by_value;
-	char align;
-	Datum *elems;
-	bool *nulls;
-	int n;
-	int at = 0;
 
-	get_typlenbyvalalign(type, &len, &by_value, &align);
-	deconstruct_array(array, type, len, by_value, align, &elems, &nulls, &n);
-	if (n == 0)
-		appendStringInfoString(out, "[]");
-	else
-		put_dimension(out, type, ARR_NDIM(array), ARR_DIMS(array), elems, nulls, &at);
+	put_dimension(out, array, 0, array_create_iterator(array, 0, NULL), put);
 }
 
-static void
-put_columns(StringInfo out, TupleDesc desc, const Datum *values, const bool *nulls)
+void
+paxos_json_columns(StringInfo out, TupleDesc desc, const Datum *values, const bool *nulls,
+				   PaxosJsonWriter put)
 {
 	bool any = false;
 
@@ -114,13 +99,13 @@ put_columns(StringInfo out, TupleDesc desc, const Datum *values, const bool *nul
 		any = true;
 		escape_json(out, NameStr(att->attname));
 		appendStringInfoChar(out, ':');
-		put_value(out, att->atttypid, values[i], nulls[i]);
+		put(out, att->atttypid, values[i], nulls[i]);
 	}
 	appendStringInfoChar(out, '}');
 }
 
-static void
-put_composite(StringInfo out, Datum value)
+void
+paxos_json_composite(StringInfo out, Datum value, PaxosJsonWriter put)
 {
 	HeapTupleHeader header = DatumGetHeapTupleHeader(value);
 	TupleDesc desc =
@@ -130,7 +115,7 @@ put_composite(StringInfo out, Datum value)
 	bool *nulls = palloc_array(bool, Max(desc->natts, 1));
 
 	heap_deform_tuple(&tuple, desc, values, nulls);
-	put_columns(out, desc, values, nulls);
+	paxos_json_columns(out, desc, values, nulls, put);
 	ReleaseTupleDesc(desc);
 }
 
@@ -167,9 +152,9 @@ put_value(StringInfo out, Oid type, Datum value, bool isnull)
 			break;
 		default:
 			if (OidIsValid(get_element_type(type)))
-				put_array(out, value);
+				paxos_json_array(out, value, put_value);
 			else if (type_is_rowtype(type))
-				put_composite(out, value);
+				paxos_json_composite(out, value, put_value);
 			else
 				escape_json(out, paxos_fixed_text(type, value));
 			break;
@@ -183,7 +168,7 @@ paxos_row_json(TupleTableSlot *row)
 
 	slot_getallattrs(row);
 	initStringInfo(&out);
-	put_columns(&out, row->tts_tupleDescriptor, row->tts_values, row->tts_isnull);
+	paxos_json_columns(&out, row->tts_tupleDescriptor, row->tts_values, row->tts_isnull, put_value);
 	return out.data;
 }
 

@@ -6,6 +6,7 @@
 #define PAXOS_VALUES_ROW_JSON_H
 
 #include "executor/tuptable.h"
+#include "lib/stringinfo.h"
 #include "utils/jsonb.h"
 
 /* The longest string that is a value of type jsonb.  It is stored as an array of one element. */
@@ -16,5 +17,13 @@ extern char *paxos_row_json(TupleTableSlot *row);
 
 /* That text as jsonb; NULL if jsonb cannot represent it. */
 extern Jsonb *paxos_row_jsonb(const char *json);
+
+/* Objects and arrays, with the caller's way to write their values.  Digests depend on this text (apply/row_image.c). */
+typedef void (*PaxosJsonWriter)(StringInfo out, Oid type, Datum value, bool isnull);
+
+extern void paxos_json_columns(StringInfo out, TupleDesc desc, const Datum *values,
+							   const bool *nulls, PaxosJsonWriter put);
+extern void paxos_json_composite(StringInfo out, Datum value, PaxosJsonWriter put);
+extern void paxos_json_array(StringInfo out, Datum value, PaxosJsonWriter put);
 
 #endif /* PAXOS_VALUES_ROW_JSON_H */
