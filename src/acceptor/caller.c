@@ -15,7 +15,6 @@
 #include "miscadmin.h"
 #include "nodes/parsenodes.h"
 #include "utils/array.h"
-#include "utils/fmgrprotos.h"
 #include "utils/uuid.h"
 
 #include "acceptor/caller.h"

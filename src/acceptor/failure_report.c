@@ -25,7 +25,6 @@
 #include "acceptor/failure_record.h"
 #include "acceptor/failure_report.h"
 #include "acceptor/log.h"
-#include "base/compat.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "session/running_command.h"

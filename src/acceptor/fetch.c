@@ -8,14 +8,12 @@
  */
 #include "postgres.h"
 
-#include "access/htup_details.h"
 #include "funcapi.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
 
 #include "acceptor/caller.h"
 #include "acceptor/log.h"
-#include "base/compat.h"
 
 PG_FUNCTION_INFO_V1(paxos_sql_fetch);
 

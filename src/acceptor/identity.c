@@ -81,7 +81,6 @@
 #include "utils/guc.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
-#include "utils/uuid.h"
 
 #include "acceptor/configuration.h"
 #include "acceptor/identity.h"

@@ -27,12 +27,9 @@
 #include "acceptor/log.h"
 #include "acceptor/memory.h"
 #include "acceptor/transition.h"
-#include "base/alarm.h"
-#include "base/settings.h"
 #include "base/shmem.h"
 #include "base/sql_function.h"
 #include "base/version.h"
-#include "reads/staleness.h"
 #include "session/wait_state.h"
 
 PG_FUNCTION_INFO_V1(paxos_sql_prepare);

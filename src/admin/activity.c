@@ -25,7 +25,6 @@
 #include "utils/timestamp.h"
 
 #include "acceptor/log.h"
-#include "base/compat.h"
 #include "base/confidential.h"
 #include "base/require.h"
 #include "base/shmem.h"

@@ -16,10 +16,8 @@
 #include "catalog/pg_am.h"
 #include "catalog/pg_inherits.h"
 #include "catalog/pg_type.h"
-#include "executor/spi.h"
 #include "funcapi.h"
 #include "miscadmin.h"
-#include "storage/lmgr.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
@@ -28,7 +26,6 @@
 #include "utils/rel.h"
 
 #include "acceptor/caller.h"
-#include "base/compat.h"
 #include "base/error.h"
 #include "base/require.h"
 #include "base/settings.h"

@@ -25,7 +25,6 @@
 #include "utils/timestamp.h"
 
 #include "acceptor/configuration.h"
-#include "admin/form_node.h"
 #include "base/own_objects.h"
 #include "base/require.h"
 #include "base/settings.h"

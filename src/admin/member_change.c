@@ -25,13 +25,11 @@
 
 #include "access/xact.h"
 #include "miscadmin.h"
-#include "storage/latch.h"
 
 #include "acceptor/caller.h"
 #include "acceptor/configuration.h"
 #include "admin/form.h"
 #include "admin/member_change.h"
-#include "base/compat.h"
 #include "base/error.h"
 #include "base/require.h"
 #include "base/settings.h"

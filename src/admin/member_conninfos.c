@@ -10,7 +10,6 @@
 #include "utils/builtins.h"
 
 #include "acceptor/configuration.h"
-#include "base/compat.h"
 
 PG_FUNCTION_INFO_V1(paxos_member_conninfos);
 

@@ -27,7 +27,6 @@
 
 #include "access/xact.h"
 #include "executor/spi.h"
-#include "funcapi.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
 #include "utils/inval.h"
@@ -45,7 +44,6 @@
 #include "admin/member_change.h"
 #include "base/error.h"
 #include "base/hold_off.h"
-#include "base/own_objects.h"
 #include "base/settings.h"
 #include "base/sql_function.h"
 #include "base/stand_aside.h"

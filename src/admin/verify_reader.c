@@ -15,9 +15,7 @@
 #include <inttypes.h>
 
 #include "access/htup_details.h"
-#include "funcapi.h"
 #include "miscadmin.h"
-#include "storage/latch.h"
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/inval.h"
@@ -28,7 +26,6 @@
 #include "apply/verify.h"
 #include "base/compat.h"
 #include "base/error.h"
-#include "base/require.h"
 #include "base/shmem.h"
 #include "base/sleep.h"
 #include "base/sql_function.h"

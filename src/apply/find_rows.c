@@ -23,7 +23,6 @@
 #include "access/tableam.h"
 #include "catalog/pg_am.h"
 #include "common/cryptohash.h"
-#include "common/sha2.h"
 #include "lib/bloomfilter.h"
 #include "miscadmin.h"
 #include "storage/bufmgr.h"

@@ -13,7 +13,6 @@
 #include "access/tableam.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_inherits.h"
-#include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "parser/parse_collate.h"
@@ -25,12 +24,10 @@
 #include "utils/snapmgr.h"
 
 #include "apply/limits.h"
-#include "base/compat.h"
 #include "tables/parsed_text.h"
 #include "values/nesting.h"
 #include "values/row_size.h"
 #include "values/value_check.h"
-#include "values/value_text.h"
 
 /* ---- one row ---- */
 

@@ -27,7 +27,6 @@
 #include "access/tableam.h"
 #include "catalog/index.h"
 #include "executor/executor.h"
-#include "executor/nodeModifyTable.h"
 #include "nodes/execnodes.h"
 #include "storage/proc.h"
 #include "storage/procarray.h"

@@ -25,9 +25,6 @@
 #include "access/xact.h"
 #include "commands/dbcommands.h"
 #include "miscadmin.h"
-#include "postmaster/bgworker.h"
-#include "postmaster/bgworker_internals.h"
-#include "utils/builtins.h"
 #include "utils/memutils.h"
 
 #include "base/clusters.h"

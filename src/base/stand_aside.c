@@ -8,7 +8,6 @@
 #include "postgres.h"
 
 #include "commands/extension.h"
-#include "miscadmin.h"
 #include "utils/plancache.h"
 
 #include "base/own_objects.h"

@@ -46,9 +46,7 @@
 
 #include "access/xact.h"
 #include "miscadmin.h"
-#include "storage/latch.h"
 
-#include "base/compat.h"
 #include "base/error.h"
 #include "base/require.h"
 #include "base/shmem.h"

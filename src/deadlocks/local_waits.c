@@ -21,7 +21,6 @@
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 
-#include "base/compat.h"
 #include "base/shmem.h"
 #include "deadlocks/local_waits.h"
 #include "deadlocks/session.h"

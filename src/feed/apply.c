@@ -8,7 +8,6 @@
 #include "postgres.h"
 
 #include "utils/inval.h"
-#include "utils/snapmgr.h"
 
 #include "base/error.h"
 #include "ddl/apply/statement.h"

@@ -19,7 +19,6 @@
 #include "access/htup_details.h"
 #include "storage/itemptr.h"
 #include "utils/hsearch.h"
-#include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
 #include "base/secret_hash.h"

@@ -23,7 +23,6 @@
 
 #include "base/compat.h"
 #include "base/error.h"
-#include "base/settings.h"
 #include "base/shmem.h"
 #include "base/sql_function.h"
 #include "command/command.h"
@@ -32,7 +31,6 @@
 #include "feed/catalog.h"
 #include "feed/position.h"
 #include "keyed/submit.h"
-#include "tables/missing.h"
 #include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_record_changes);

@@ -10,11 +10,9 @@
  */
 #include "postgres.h"
 
-#include "catalog/pg_class.h"
 #include "fmgr.h"
 #include "miscadmin.h"
 #include "utils/inval.h"
-#include "utils/lsyscache.h"
 #include "utils/timestamp.h"
 
 #include "base/shmem.h"
@@ -24,7 +22,6 @@
 #include "feed/position.h"
 #include "keyed/functions.h"
 #include "session/wait_state.h"
-#include "tables/missing.h"
 #include "tables/readable.h"
 #include "tables/table.h"
 #include "writeset/capture.h"

@@ -31,7 +31,6 @@
 #include "catalog/pg_shdepend.h"
 #include "commands/extension.h"
 #include "lib/stringinfo.h"
-#include "libpq/libpq-be.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/catcache.h"

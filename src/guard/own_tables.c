@@ -23,7 +23,6 @@
 
 #include "catalog/objectaccess.h"
 #include "catalog/pg_class.h"
-#include "executor/executor.h"
 #include "miscadmin.h"
 #include "utils/lsyscache.h"
 

@@ -50,7 +50,6 @@
 #include "libpq/libpq-be.h"
 #include "miscadmin.h"
 #include "postmaster/postmaster.h"
-#include "storage/lwlock.h"
 #include "storage/procarray.h"
 #include "utils/acl.h"
 #include "utils/catcache.h"

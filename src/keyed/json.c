@@ -10,7 +10,6 @@
  */
 #include "postgres.h"
 
-#include "access/htup_details.h"
 #include "catalog/pg_type.h"
 #include "fmgr.h"
 #include "miscadmin.h"
@@ -23,7 +22,6 @@
 #include "keyed/columns.h"
 #include "keyed/json.h"
 #include "keyed/sum.h"
-#include "values/value_text.h"
 
 /* ------------------------------------------------------------------
  * JSON values to text

@@ -19,11 +19,9 @@
 #include "postgres.h"
 
 #include "miscadmin.h"
-#include "storage/latch.h"
 
 #include "acceptor/journal.h"
 #include "acceptor/log.h"
-#include "base/compat.h"
 #include "base/error.h"
 #include "base/settings.h"
 #include "base/shmem.h"

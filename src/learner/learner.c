@@ -38,7 +38,6 @@
 #include "acceptor/caller.h"
 #include "acceptor/journal.h"
 #include "acceptor/journal_upkeep.h"
-#include "acceptor/lock.h"
 #include "acceptor/log.h"
 #include "acceptor/memory.h"
 #include "acceptor/node.h"

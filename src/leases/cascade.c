@@ -37,7 +37,6 @@
 #include "utils/plancache.h"
 #include "utils/syscache.h"
 
-#include "base/compat.h"
 #include "base/own_objects.h"
 #include "gate/compiled_function.h"
 #include "gate/function_catalog.h"

@@ -36,7 +36,6 @@
 #include "executor/tuptable.h"
 #include "miscadmin.h"
 #include "storage/ipc.h"
-#include "utils/builtins.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
@@ -47,7 +46,6 @@
 #include "feed/position.h"
 #include "leases/fence.h"
 #include "leases/lock_queue.h"
-#include "session/doomed.h"
 #include "session/wait.h"
 #include "tables/table.h"
 #include "writeset/capture.h"

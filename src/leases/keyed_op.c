@@ -11,7 +11,6 @@
 
 #include "utils/builtins.h"
 
-#include "base/compat.h"
 #include "command/result.h"
 #include "keyed/submit.h"
 #include "leases/keyed_op.h"

@@ -44,7 +44,6 @@
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
-#include "base/compat.h"
 #include "base/error.h"
 #include "base/shmem.h"
 #include "command/result.h"

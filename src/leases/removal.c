@@ -22,7 +22,6 @@
 #include "utils/resowner.h"
 #include "utils/snapmgr.h"
 
-#include "base/compat.h"
 #include "base/shmem.h"
 #include "leases/removal.h"
 #include "leases/session_row.h"

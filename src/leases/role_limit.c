@@ -27,7 +27,6 @@
 #include "utils/guc_tables.h"
 #include "utils/rel.h"
 
-#include "base/compat.h"
 #include "base/settings.h"
 #include "leases/role_limit.h"
 

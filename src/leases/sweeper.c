@@ -48,7 +48,6 @@
 #include "base/own_objects.h"
 #include "base/settings.h"
 #include "base/worker.h"
-#include "base/worker_settings.h"
 #include "leases/cascade.h"
 #include "leases/session_row.h"
 #include "leases/sweeper.h"

@@ -23,7 +23,6 @@
 #include "miscadmin.h"
 #include "storage/fd.h"
 #include "utils/timestamp.h"
-#include "utils/wait_event.h"
 
 #include "base/compat.h"
 #include "base/once.h"

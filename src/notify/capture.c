@@ -31,7 +31,6 @@
 #include "utils/memutils.h"
 
 #include "base/builtin_call.h"
-#include "base/compat.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"

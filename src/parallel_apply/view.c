@@ -10,7 +10,6 @@
 #include "utils/builtins.h"
 #include "utils/timestamp.h"
 
-#include "base/compat.h"
 #include "base/require.h"
 #include "base/shmem.h"
 #include "parallel_apply/state.h"

@@ -15,12 +15,10 @@
 #include "access/xlog.h"
 #include "libpq/libpq-be.h"
 #include "miscadmin.h"
-#include "storage/latch.h"
 #include "utils/guc.h"
 #include "utils/timestamp.h"
 
 #include "acceptor/log.h"
-#include "base/compat.h"
 #include "base/idle_node.h"
 #include "base/settings.h"
 #include "base/shmem.h"

@@ -22,7 +22,6 @@
 #include "catalog/indexing.h"
 #include "utils/inval.h"
 #include "utils/rel.h"
-#include "utils/snapmgr.h"
 
 #include "base/error.h"
 #include "base/invalidation.h"

@@ -31,7 +31,6 @@
 
 #include "access/xact.h"
 #include "miscadmin.h"
-#include "storage/latch.h"
 #include "storage/shmem.h"
 
 #include "base/clusters.h"

@@ -17,7 +17,6 @@
 
 #include "miscadmin.h"
 #include "storage/ipc.h"
-#include "storage/latch.h"
 #include "storage/proc.h"
 #include "storage/shmem.h"
 #include "storage/spin.h"
@@ -25,7 +24,6 @@
 #include "utils/timestamp.h"
 
 #include "base/clusters.h"
-#include "base/compat.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"

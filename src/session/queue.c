@@ -18,7 +18,6 @@
 #include "storage/latch.h"
 #include "storage/proc.h"
 #include "utils/dsa.h"
-#include "utils/memutils.h"
 
 #include "base/compat.h"
 #include "base/shmem.h"

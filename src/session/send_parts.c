@@ -13,7 +13,6 @@
 #include "postgres.h"
 
 #include "access/detoast.h"
-#include "access/htup_details.h"
 #include "access/transam.h"
 #include "executor/tuptable.h"
 #include "miscadmin.h"

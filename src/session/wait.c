@@ -22,7 +22,6 @@
 #include "tcop/tcopprot.h"
 #include "utils/builtins.h"
 #include "utils/dsa.h"
-#include "utils/memutils.h"
 #include "utils/timeout.h"
 #include "utils/uuid.h"
 

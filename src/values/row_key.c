@@ -23,7 +23,6 @@
 #include <math.h>
 
 #include "access/genam.h"
-#include "access/relation.h"
 #include "access/sysattr.h"
 #include "access/transam.h"
 #include "catalog/pg_index.h"

@@ -26,13 +26,11 @@
 #include "postgres.h"
 
 #include "access/xact.h"
-#include "commands/defrem.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
 #include "utils/inval.h"
 #include "utils/memutils.h"
 
-#include "base/compat.h"
 #include "base/error.h"
 #include "base/flag.h"
 #include "base/shmem.h"

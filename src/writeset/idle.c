@@ -42,7 +42,6 @@
 #include "tcop/pquery.h"
 #include "utils/backend_status.h"
 #include "utils/inval.h"
-#include "utils/portal.h"
 #include "utils/ps_status.h"
 #include "utils/resowner.h"
 

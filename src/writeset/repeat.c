@@ -48,7 +48,6 @@
 #include "parser/parsetree.h"
 #include "storage/proc.h"
 #include "tcop/pquery.h"
-#include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/portal.h"
 #include "utils/rel.h"
