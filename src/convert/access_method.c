@@ -63,6 +63,7 @@
 #include "base/address_list.h"
 #include "base/catalog_scan.h"
 #include "base/compat.h"
+#include "base/once.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "convert/access_method.h"
@@ -313,11 +314,7 @@ at_transaction_end(XactEvent event, void *arg)
 void
 paxos_becoming_ships(uint64 set)
 {
-	static bool watching = false;
-
-	if (!watching)
-		RegisterXactCallback(at_transaction_end, NULL);
-	watching = true;
+	PAXOS_ONCE(RegisterXactCallback(at_transaction_end, NULL));
 	shipping = set;
 	pg_atomic_write_u32(&paxos_shared->becoming, 1);
 }

@@ -65,6 +65,7 @@
 #include "base/own_objects.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sleep.h"
 #include "base/stand_aside.h"
 #include "base/subtransaction.h"
 #include "base/utility.h"
@@ -649,8 +650,6 @@ send_definition(void *becoming)
 static bool
 start_over(Becoming *b, px_usec deadline)
 {
-	static uint32 wait_event = 0;
-
 	paxos_part_give_up(b->set);
 	paxos_becoming_shipped(b->relid);
 	while (get_rel_relkind(b->relid) != '\0' && paxos_is_consensus_table(b->relid) &&
@@ -658,10 +657,7 @@ start_over(Becoming *b, px_usec deadline)
 	{
 		if (deadline != 0 && paxos_now_us() >= deadline)
 			return false;
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, 5L,
-						 paxos_wait_event(&wait_event, "PaxosDefinition"));
-		ResetLatch(MyLatch);
-		CHECK_FOR_INTERRUPTS();
+		PAXOS_SLEEP(5L, "PaxosDefinition");
 		AcceptInvalidationMessages();
 	}
 	return true;

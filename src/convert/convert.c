@@ -28,6 +28,7 @@
 #include "acceptor/configuration.h"
 #include "base/compat.h"
 #include "base/error.h"
+#include "base/once.h"
 #include "base/require.h"
 #include "base/shmem.h"
 #include "command/result.h"
@@ -175,7 +176,6 @@ paxos_conversion_status(PG_FUNCTION_ARGS)
 static PaxosConversion
 begin_conversion(bool is_dry_run)
 {
-	static bool watching = false;
 	PaxosConversion conversion = {NIL};
 
 	if (IsolationUsesXactSnapshot())
@@ -185,9 +185,7 @@ begin_conversion(bool is_dry_run)
 	if (!pg_strong_random(&conversion.seed, sizeof(conversion.seed)))
 		ereport(ERROR,
 				(errcode(ERRCODE_INTERNAL_ERROR), errmsg("could not generate random values")));
-	if (!watching)
-		RegisterXactCallback(at_transaction_end, NULL);
-	watching = true;
+	PAXOS_ONCE(RegisterXactCallback(at_transaction_end, NULL));
 
 	progress = (PaxosConversionProgress){
 		.pid = MyProcPid, .dry_run = is_dry_run, .started = GetCurrentTimestamp()};

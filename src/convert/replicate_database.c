@@ -17,7 +17,6 @@
 #include "executor/spi.h"
 #include "fmgr.h"
 #include "miscadmin.h"
-#include "storage/latch.h"
 #include "storage/proc.h"
 #include "storage/procarray.h"
 #include "utils/guc.h"
@@ -28,6 +27,7 @@
 #include "base/own_objects.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sleep.h"
 #include "command/result.h"
 #include "convert/conversion_lock.h"
 #include "convert/convert.h"
@@ -175,7 +175,6 @@ set_replicated(bool replicated, PaxosCommand command)
 static bool
 await_here(void)
 {
-	static uint32 wait_event = 0;
 	px_usec deadline = paxos_now_us() + (px_usec) paxos_connect_timeout_ms * 1000;
 	int n;
 	VirtualTransactionId *open = GetCurrentVirtualXIDs(InvalidTransactionId, false, false,
@@ -187,10 +186,7 @@ await_here(void)
 		{
 			if (paxos_now_us() >= deadline)
 				return false;
-			(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, PAUSE_MS,
-							 paxos_wait_event(&wait_event, "PaxosDefinition"));
-			ResetLatch(MyLatch);
-			CHECK_FOR_INTERRUPTS();
+			PAXOS_SLEEP(PAUSE_MS, "PaxosDefinition");
 		}
 	}
 	return true;

@@ -26,6 +26,7 @@
 #include "base/clusters.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sql_function.h"
 #include "base/stand_aside.h"
 #include "base/subtransaction.h"
 #include "base/worker.h"
@@ -77,9 +78,7 @@ paxos_sql_compare_extension_tables(PG_FUNCTION_ARGS)
 	ListCell *lc;
 
 	(void) paxos_peer_check(fcinfo, NULL);
-	if (PG_ARGISNULL(3))
-		ereport(ERROR,
-				(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("digests must not be null")));
+	paxos_require_argument(fcinfo, 3, "digests");
 	if (paxos_witness || paxos_database_replicates_all_kinds())
 		PG_RETURN_NULL();
 	digests = text_to_cstring(PG_GETARG_TEXT_PP(3));

@@ -21,7 +21,6 @@
 #include "miscadmin.h"
 #include "postmaster/bgworker.h"
 #include "storage/dsm.h"
-#include "storage/latch.h"
 #include "storage/proc.h"
 #include "storage/shm_mq.h"
 #include "tcop/tcopprot.h"
@@ -32,6 +31,7 @@
 #include "base/clusters.h"
 #include "base/compat.h"
 #include "base/settings.h"
+#include "base/sleep.h"
 #include "replicated/database.h"
 #include "roles/delegate.h"
 #include "roles/origin.h"
@@ -196,8 +196,6 @@ start_worker(dsm_segment *segment)
 static bool
 receive(shm_mq_handle *queue, BackgroundWorkerHandle *worker, StringInfo message)
 {
-	static uint32 wait_event = 0;
-
 	for (;;)
 	{
 		Size length;
@@ -220,10 +218,7 @@ receive(shm_mq_handle *queue, BackgroundWorkerHandle *worker, StringInfo message
 			QueryCancelPending = false;
 			(void) kill(pid, SIGINT);
 		}
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, 100,
-						 paxos_wait_event(&wait_event, "PaxosRoleStatement"));
-		ResetLatch(MyLatch);
-		CHECK_FOR_INTERRUPTS();
+		PAXOS_SLEEP(100, "PaxosRoleStatement");
 	}
 }
 

@@ -25,6 +25,7 @@
 #include "base/compat.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sleep.h"
 #include "sequences/counter.h"
 #include "session/fitness.h"
 #include "session/mailbox.h"
@@ -74,7 +75,6 @@ enum
 };
 
 static Counters *shared = NULL;
-static uint32 wait_event = 0;
 
 Size
 paxos_counter_shmem_size(void)
@@ -270,11 +270,7 @@ paxos_counter_install(void)
 static void
 wait_for_latch(px_usec duration_us)
 {
-	(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH,
-					 (long) ((duration_us + 999) / 1000),
-					 paxos_wait_event(&wait_event, "PaxosSequence"));
-	ResetLatch(MyLatch);
-	CHECK_FOR_INTERRUPTS();
+	PAXOS_SLEEP((long) ((duration_us + 999) / 1000), "PaxosSequence");
 }
 
 void

@@ -29,6 +29,7 @@
 #include "utils/rel.h"
 
 #include "base/builtin_call.h"
+#include "base/sql_function.h"
 #include "hooks/call_rewrite.h"
 #include "reads/read_consistency.h"
 #include "sequences/catalog.h"
@@ -88,7 +89,6 @@ paxos_sequence_data(PG_FUNCTION_ARGS)
 	px_sequence_position position = {0};
 	Datum values[2];
 	bool nulls[2];
-	TupleDesc desc;
 	Relation rel;
 	bool readable;
 
@@ -104,8 +104,7 @@ paxos_sequence_data(PG_FUNCTION_ARGS)
 	values[0] = Int64GetDatum(position.value);
 	values[1] = BoolGetDatum(position.called);
 	nulls[0] = nulls[1] = !readable;
-	(void) get_call_result_type(fcinfo, NULL, &desc);
-	return HeapTupleGetDatum(heap_form_tuple(BlessTupleDesc(desc), values, nulls));
+	return paxos_result_row(fcinfo, values, nulls);
 }
 
 /*

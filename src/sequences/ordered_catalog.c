@@ -37,6 +37,7 @@
 #include "base/command_text.h"
 #include "base/compat.h"
 #include "base/invalidation.h"
+#include "base/once.h"
 #include "base/settings.h"
 #include "base/stand_aside.h"
 #include "ddl/catalog/object.h"
@@ -204,11 +205,7 @@ scan_relids(int limit)
 bool
 paxos_ordered_any(void)
 {
-	static bool registered = false;
-
-	if (!registered)
-		paxos_register_relcache_callback(invalidate_any);
-	registered = true;
+	PAXOS_ONCE(paxos_register_relcache_callback(invalidate_any));
 
 	/* An invalidation during the scan makes it unknown again. */
 	while (any == ANY_UNKNOWN)

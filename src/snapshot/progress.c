@@ -16,6 +16,7 @@
 
 #include "base/require.h"
 #include "base/shmem.h"
+#include "base/sql_function.h"
 #include "snapshot/progress.h"
 
 PG_FUNCTION_INFO_V1(paxos_snapshot_status);
@@ -91,13 +92,10 @@ Datum
 paxos_snapshot_status(PG_FUNCTION_ARGS)
 {
 	PaxosSnapshotProgress p;
-	TupleDesc desc;
 	Datum values[12];
 	bool nulls[12] = {false};
 
 	paxos_require_database();
-	if (get_call_result_type(fcinfo, NULL, &desc) != TYPEFUNC_COMPOSITE)
-		elog(ERROR, "return type must be a row type");
 	LWLockAcquire(paxos_learner_lock, LW_SHARED);
 	p = paxos_shared->snapshot;
 	LWLockRelease(paxos_learner_lock);
@@ -121,5 +119,5 @@ paxos_snapshot_status(PG_FUNCTION_ARGS)
 
 	/* It can name hosts and roles, and quote rows. */
 	nulls[11] = p.last_error[0] == '\0' || !has_privs_of_role(GetUserId(), ROLE_PG_READ_ALL_STATS);
-	return HeapTupleGetDatum(heap_form_tuple(BlessTupleDesc(desc), values, nulls));
+	return paxos_result_row(fcinfo, values, nulls);
 }

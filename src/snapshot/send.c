@@ -65,8 +65,10 @@
 #include "acceptor/caller.h"
 #include "base/alarm.h"
 #include "base/error.h"
+#include "base/once.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sql_function.h"
 #include "base/stand_aside.h"
 #include "base/version.h"
 #include "ddl/bindings/snapshot_calls.h"
@@ -150,11 +152,7 @@ forget(XactEvent event, void *arg)
 static void
 watch_transaction(void)
 {
-	static bool watching = false;
-
-	if (!watching)
-		RegisterXactCallback(forget, NULL);
-	watching = true;
+	PAXOS_ONCE(RegisterXactCallback(forget, NULL));
 }
 
 static void
@@ -856,7 +854,6 @@ paxos_sql_snapshot_objects(PG_FUNCTION_ARGS)
 Datum
 paxos_sql_snapshot_read(PG_FUNCTION_ARGS)
 {
-	TupleDesc result_desc;
 	Datum result[2];
 	bool result_nulls[2] = {false};
 	const Part *part;
@@ -868,9 +865,6 @@ paxos_sql_snapshot_read(PG_FUNCTION_ARGS)
 	if (n < 0 || n >= list_length(parts))
 		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 						errmsg("the snapshot has no part %d", n)));
-	if (get_call_result_type(fcinfo, NULL, &result_desc) != TYPEFUNC_COMPOSITE)
-		elog(ERROR, "return type must be a row type");
-
 	part = list_nth(parts, n);
 	result[1] = PointerGetDatum(part->large_objects != NULL
 									? paxos_large_objects_piece(part->large_objects, kept, &rows)
@@ -879,5 +873,5 @@ paxos_sql_snapshot_read(PG_FUNCTION_ARGS)
 	result_nulls[1] = rows == 0;
 	if (kept_slot != 0)
 		hold_log();
-	return HeapTupleGetDatum(heap_form_tuple(BlessTupleDesc(result_desc), result, result_nulls));
+	return paxos_result_row(fcinfo, result, result_nulls);
 }

@@ -42,6 +42,7 @@
 #include "base/compat.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sql_function.h"
 #include "base/version.h"
 #include "convert/snapshot_log.h"
 #include "ddl/catalog/object.h"
@@ -119,8 +120,7 @@ paxos_source_open(const PaxosMember *member)
 		return NULL;
 	}
 	paxos_conn_set_patient(conn);
-	params[0] =
-		DatumGetCString(DirectFunctionCall1(uuid_out, UUIDPGetDatum(&paxos_shared->cluster_id)));
+	params[0] = paxos_uuid_text(&paxos_shared->cluster_id);
 	params[1] = psprintf("%d", paxos_version_with(member->node));
 	params[2] = psprintf("%u", paxos_shared->node_id);
 	PQclear(ask(BEGIN_SQL, 0, NULL, 0));
@@ -473,8 +473,7 @@ paxos_source_told_removed(void)
 		conn = paxos_conn_open(m->conninfo, paxos_connect_timeout_ms, true, &error);
 		if (conn == NULL)
 			continue;
-		params[0] = DatumGetCString(
-			DirectFunctionCall1(uuid_out, UUIDPGetDatum(&paxos_shared->cluster_id)));
+		params[0] = paxos_uuid_text(&paxos_shared->cluster_id);
 		params[1] = psprintf("%d", paxos_version_with(m->node));
 		params[2] = psprintf("%u", paxos_shared->node_id);
 		res = paxos_conn_exec(conn,

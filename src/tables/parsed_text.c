@@ -31,6 +31,7 @@
 
 #include "base/error.h"
 #include "base/invalidation.h"
+#include "base/once.h"
 #include "base/subtransaction.h"
 #include "ddl/catalog/stored_tree.h"
 #include "indexes/pending.h"
@@ -102,7 +103,6 @@ of_constraints_and_indexes(Relation rel)
 List *
 paxos_parsed_arguments(Relation rel, int by)
 {
-	static bool registered = false;
 	Oid relid = RelationGetRelid(rel);
 	Oid *entry = &parses_nothing[relid % lengthof(parses_nothing)];
 	uint64 before = invalidations;
@@ -111,11 +111,7 @@ paxos_parsed_arguments(Relation rel, int by)
 
 	if (*entry == relid)
 		return NIL;
-	if (!registered)
-	{
-		paxos_register_relcache_callback(invalidate);
-		registered = true;
-	}
+	PAXOS_ONCE(paxos_register_relcache_callback(invalidate));
 	generated = of_generated_columns(RelationGetDescr(rel));
 	others = of_constraints_and_indexes(rel);
 	if (generated == NIL && others == NIL && invalidations == before)

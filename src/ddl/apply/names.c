@@ -31,6 +31,7 @@
 #include "base/catalog_scan.h"
 #include "base/compat.h"
 #include "base/error.h"
+#include "base/sleep.h"
 #include "base/stand_aside.h"
 #include "convert/access_method.h"
 #include "ddl/apply/definition.h"
@@ -116,7 +117,6 @@ maker_of_name(Oid class_id, const char *name, Oid nsp)
 void
 paxos_ddl_clear_name(Oid class_id, const char *name, Oid nsp)
 {
-	static uint32 wait_event = 0;
 	TransactionId xid;
 
 	if (!paxos_applying)
@@ -127,12 +127,7 @@ paxos_ddl_clear_name(Oid class_id, const char *name, Oid nsp)
 
 		while (TransactionIdIsInProgress(xid) &&
 			   !TimestampDifferenceExceeds(began, GetCurrentTimestamp(), NAME_PATIENCE_MS))
-		{
-			(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, 5L,
-							 paxos_wait_event(&wait_event, "PaxosLearnerName"));
-			ResetLatch(MyLatch);
-			CHECK_FOR_INTERRUPTS();
-		}
+			PAXOS_SLEEP(5L, "PaxosLearnerName");
 		if (TransactionIdIsInProgress(xid))
 			paxos_end_transaction_in_the_way(xid);
 		SetLatch(MyLatch); /* for the learner's loop, whose latch it is */

@@ -64,6 +64,7 @@
 #include "base/catalog_scan.h"
 #include "base/compat.h"
 #include "base/error.h"
+#include "base/once.h"
 #include "base/own_objects.h"
 #include "base/stand_aside.h"
 #include "base/text_digest.h"
@@ -303,11 +304,7 @@ forget(XactEvent event, void *arg)
 static void
 watch_transaction(void)
 {
-	static bool registered = false;
-
-	if (!registered)
-		RegisterXactCallback(forget, NULL);
-	registered = true;
+	PAXOS_ONCE(RegisterXactCallback(forget, NULL));
 }
 
 /* ---- casts ---- */

@@ -39,6 +39,7 @@
 #include "utils/snapmgr.h"
 
 #include "base/error.h"
+#include "base/once.h"
 #include "ddl/apply/statement.h"
 #include "ddl/bindings/binding.h"
 #include "ddl/bindings/impostor.h"
@@ -463,11 +464,7 @@ flush_caches(void)
 void
 paxos_impostors_begin(const PaxosDdlOp *op)
 {
-	static bool registered = false;
-
-	if (!registered)
-		RegisterXactCallback(at_transaction_end, NULL);
-	registered = true;
+	PAXOS_ONCE(RegisterXactCallback(at_transaction_end, NULL));
 	release();
 	at_start = RegisterSnapshotOnOwner(GetLatestSnapshot(), TopTransactionResourceOwner);
 	command = op;

@@ -44,6 +44,7 @@
 #include "base/catalog_scan.h"
 #include "base/command_text.h"
 #include "base/error.h"
+#include "base/once.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
@@ -664,8 +665,6 @@ forget_changes(XactEvent event, void *arg)
 static void
 remember(const PaxosChange *change)
 {
-	static bool registered = false;
-
 	/* Later steps can bring older definitions within reach, such as the views of a table that gets a column of the type. */
 	int64 unseen = PaxosTableId(paxos_applied_here() + 1, 0);
 	int64 last;
@@ -674,9 +673,7 @@ remember(const PaxosChange *change)
 
 	AcceptInvalidationMessages();
 	last = last_change(change);
-	if (!registered)
-		RegisterXactCallback(forget_changes, NULL);
-	registered = true;
+	PAXOS_ONCE(RegisterXactCallback(forget_changes, NULL));
 	caller = MemoryContextSwitchTo(TopTransactionContext);
 	copy = palloc(sizeof(PaxosChange));
 	*copy = (PaxosChange){.object = change->object,
