@@ -12,10 +12,14 @@
 #include "catalog/indexing.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_depend.h"
+#include "catalog/pg_language.h"
+#include "catalog/pg_proc.h"
 #include "catalog/pg_shdepend.h"
 #include "miscadmin.h"
+#include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/rel.h"
+#include "utils/syscache.h"
 
 #include "base/catalog_scan.h"
 
@@ -130,4 +134,34 @@ paxos_object_set(Oid class_id, Oid object_id, int column, Datum value, bool miss
 		elog(ERROR, "cache lookup failed for %s %u", get_object_class_descr(class_id), object_id);
 	table_close(catalog, RowExclusiveLock);
 	return row != NULL;
+}
+
+Oid
+paxos_function_language(Oid function)
+{
+	HeapTuple row = SearchSysCache1(PROCOID, ObjectIdGetDatum(function));
+	Oid language;
+
+	if (!HeapTupleIsValid(row))
+		return InvalidOid;
+	language = ((Form_pg_proc) GETSTRUCT(row))->prolang;
+	ReleaseSysCache(row);
+	return language;
+}
+
+char *
+paxos_function_symbol(Oid function)
+{
+	HeapTuple row = function >= FirstNormalObjectId
+						? SearchSysCache1(PROCOID, ObjectIdGetDatum(function))
+						: NULL;
+	char *symbol = NULL;
+	bool isnull;
+
+	if (!HeapTupleIsValid(row))
+		return NULL;
+	if (((Form_pg_proc) GETSTRUCT(row))->prolang == ClanguageId)
+		symbol = TextDatumGetCString(SysCacheGetAttr(PROCOID, row, Anum_pg_proc_prosrc, &isnull));
+	ReleaseSysCache(row);
+	return symbol;
 }

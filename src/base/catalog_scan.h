@@ -35,4 +35,10 @@ extern HeapTuple paxos_object_row(Oid class_id, Oid object_id);
 /* Sets a column of that row, and leaves the command counter alone.  Returns false if the object is missing. */
 extern bool paxos_object_set(Oid class_id, Oid object_id, int column, Datum value, bool missing_ok);
 
+/* InvalidOid if there is no such function. */
+extern Oid paxos_function_language(Oid function);
+
+/* NULL unless it is written in C, and initdb has not made it. */
+extern char *paxos_function_symbol(Oid function);
+
 #endif /* PAXOS_BASE_CATALOG_SCAN_H */

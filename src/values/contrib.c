@@ -8,17 +8,14 @@
  */
 #include "postgres.h"
 
-#include "access/htup_details.h"
-#include "access/transam.h"
-#include "catalog/pg_language.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "funcapi.h"
 #include "nodes/nodeFuncs.h"
-#include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
+#include "base/catalog_scan.h"
 #include "values/contrib.h"
 
 /* isn_weak() makes the whole process accept wrong check digits. */
@@ -30,24 +27,10 @@ static const char *const isn_symbols[] = {
 static const char *const send_symbols[] = {"hstore_send", "lquery_send", "ltree_send",
 										   "ltxtq_send"};
 
-/* NULL unless it is written in C. */
-static char *
-symbol_of(Oid function)
-{
-	HeapTuple row = function >= FirstNormalObjectId
-						? SearchSysCacheCopy1(PROCOID, ObjectIdGetDatum(function))
-						: NULL;
-	bool isnull;
-
-	if (row == NULL || ((Form_pg_proc) GETSTRUCT(row))->prolang != ClanguageId)
-		return NULL;
-	return TextDatumGetCString(SysCacheGetAttr(PROCOID, row, Anum_pg_proc_prosrc, &isnull));
-}
-
 static bool
 is_among(Oid function, const char *const *symbols, int n)
 {
-	const char *symbol = symbol_of(function);
+	const char *symbol = paxos_function_symbol(function);
 
 	for (int i = 0; symbol != NULL && i < n; i++)
 	{
@@ -72,7 +55,7 @@ sends_text(Oid function, void *context)
 static bool
 is_populate_record(Oid function, void *context)
 {
-	const char *symbol = symbol_of(function);
+	const char *symbol = paxos_function_symbol(function);
 
 	return symbol != NULL && strcmp(symbol, "hstore_populate_record") == 0;
 }

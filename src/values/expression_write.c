@@ -10,7 +10,6 @@
  */
 #include "postgres.h"
 
-#include "access/htup_details.h"
 #include "access/transam.h"
 #include "catalog/pg_language.h"
 #include "catalog/pg_proc.h"
@@ -24,6 +23,7 @@
 #include "utils/typcache.h"
 
 #include "base/builtin_call.h"
+#include "base/catalog_scan.h"
 #include "base/compat.h"
 #include "values/expression_rules.h"
 #include "values/expression_write.h"
@@ -119,14 +119,8 @@ object_to_function(Oid function, void *context)
 	if (objection->once)
 	{
 		/* One in SQL or a procedural language may write. */
-		HeapTuple tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(function));
-		Oid language = InvalidOid;
+		Oid language = paxos_function_language(function);
 
-		if (HeapTupleIsValid(tuple))
-		{
-			language = ((Form_pg_proc) GETSTRUCT(tuple))->prolang;
-			ReleaseSysCache(tuple);
-		}
 		if (language == INTERNALlanguageId || language == ClanguageId)
 			return false;
 	}

@@ -31,6 +31,7 @@
 #include "access/htup_details.h"
 #include "access/sysattr.h"
 #include "access/transam.h"
+#include "base/catalog_scan.h"
 #include "values/inner_types.h"
 #include "catalog/dependency.h"
 #include "catalog/pg_class.h"
@@ -773,17 +774,9 @@ goes_by_zones(Oid function, void *args)
 bool
 paxos_portable_is_interpreted(Oid function)
 {
-	HeapTuple tuple;
-	Oid language;
+	Oid language = function >= FirstNormalObjectId ? paxos_function_language(function) : InvalidOid;
 
-	if (function < FirstNormalObjectId)
-		return false;
-	tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(function));
-	if (!HeapTupleIsValid(tuple))
-		return false;
-	language = ((Form_pg_proc) GETSTRUCT(tuple))->prolang;
-	ReleaseSysCache(tuple);
-	return language != ClanguageId && language != INTERNALlanguageId &&
+	return OidIsValid(language) && language != ClanguageId && language != INTERNALlanguageId &&
 		   OidIsValid(getExtensionOfObject(ProcedureRelationId, function));
 }
 

@@ -15,16 +15,12 @@
  */
 #include "postgres.h"
 
-#include "access/htup_details.h"
-#include "access/transam.h"
 #include "access/xact.h"
-#include "catalog/pg_language.h"
-#include "catalog/pg_proc.h"
 #include "fmgr.h"
 #include "nodes/nodeFuncs.h"
-#include "utils/builtins.h"
 #include "utils/syscache.h"
 
+#include "base/catalog_scan.h"
 #include "base/stand_aside.h"
 #include "values/position.h"
 
@@ -37,23 +33,9 @@ PG_FUNCTION_INFO_V1(paxos_position);
 bool
 paxos_is_position(Oid function)
 {
-	HeapTuple tuple;
-	Datum symbol;
-	bool isnull;
-	bool is = false;
+	const char *symbol = paxos_function_symbol(function);
 
-	if (function < FirstNormalObjectId)
-		return false;
-	tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(function));
-	if (!HeapTupleIsValid(tuple))
-		return false;
-	if (((Form_pg_proc) GETSTRUCT(tuple))->prolang == ClanguageId)
-	{
-		symbol = SysCacheGetAttr(PROCOID, tuple, Anum_pg_proc_prosrc, &isnull);
-		is = !isnull && strcmp(TextDatumGetCString(symbol), "paxos_position") == 0;
-	}
-	ReleaseSysCache(tuple);
-	return is;
+	return symbol != NULL && strcmp(symbol, "paxos_position") == 0;
 }
 
 static bool

@@ -57,7 +57,6 @@
 #include "access/tableam.h"
 #include "access/xact.h"
 #include "catalog/pg_language.h"
-#include "catalog/pg_proc.h"
 #include "executor/executor.h"
 #include "fmgr.h"
 #include "libpq/be-fsstubs.h"
@@ -68,6 +67,7 @@
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
+#include "base/catalog_scan.h"
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/next_row.h"
@@ -1068,18 +1068,6 @@ write_slot(const PaxosWriteSet *w, const PaxosTurnTables *tables, const uint64 *
 	PG_END_TRY();
 }
 
-static bool
-is_in_c(Oid function)
-{
-	HeapTuple tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(function));
-	bool in_c =
-		HeapTupleIsValid(tuple) && ((Form_pg_proc) GETSTRUCT(tuple))->prolang == ClanguageId;
-
-	if (HeapTupleIsValid(tuple))
-		ReleaseSysCache(tuple);
-	return in_c;
-}
-
 /*
  * Such a trigger may notify by itself, as that of the extension tcn does, and the set does not say so.  A
  * table that was touched in a savepoint, and no more, may have gone with it.
@@ -1094,7 +1082,8 @@ has_trigger_in_c(const PaxosCapture *set)
 		bool found = false;
 
 		for (int j = 0; triggers != NULL && j < triggers->numtriggers && !found; j++)
-			found = !triggers->triggers[j].tgisinternal && is_in_c(triggers->triggers[j].tgfoid);
+			found = !triggers->triggers[j].tgisinternal &&
+					paxos_function_language(triggers->triggers[j].tgfoid) == ClanguageId;
 		if (rel != NULL)
 			table_close(rel, NoLock);
 		if (found)
