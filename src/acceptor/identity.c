@@ -81,7 +81,6 @@
 #include "utils/guc.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
-#include "utils/uuid.h"
 
 #include "acceptor/configuration.h"
 #include "acceptor/identity.h"
@@ -94,8 +93,10 @@
 #include "base/alarm.h"
 #include "base/clusters.h"
 #include "base/error.h"
+#include "base/once.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sql_function.h"
 #include "net/connection.h"
 
 PG_FUNCTION_INFO_V1(paxos_trust_node);
@@ -120,9 +121,9 @@ static char unflushed_file[64];
 
 /* ---- the files ---- */
 
-/* The file's first line; false if there is none. */
+/* As much of the file as fits; false if there is none. */
 static bool
-first_line(const char *path, char *line, Size size)
+read_text(const char *path, char *text, Size size)
 {
 	int fd = OpenTransientFile(path, O_RDONLY | PG_BINARY);
 	ssize_t n;
@@ -133,19 +134,21 @@ first_line(const char *path, char *line, Size size)
 			return false;
 		ereport(ERROR, (errcode_for_file_access(), errmsg("could not open file \"%s\": %m", path)));
 	}
-	n = read(fd, line, size - 1);
+	n = read(fd, text, size - 1);
 	if (n < 0)
 		ereport(ERROR, (errcode_for_file_access(), errmsg("could not read file \"%s\": %m", path)));
 	(void) CloseTransientFile(fd);
-	line[n] = '\0';
-	line[strcspn(line, "\n")] = '\0';
+	text[n] = '\0';
 	return true;
 }
 
-static char *
-cluster_text(const PaxosNodeRow *row)
+static bool
+first_line(const char *path, char *line, Size size)
 {
-	return DatumGetCString(DirectFunctionCall1(uuid_out, UUIDPGetDatum(&row->cluster_id)));
+	if (!read_text(path, line, size))
+		return false;
+	line[strcspn(line, "\n")] = '\0';
+	return true;
 }
 
 /* Under which names this node has them, or will have them. */
@@ -159,7 +162,7 @@ find_files(const PaxosNodeRow *row)
 	snprintf(numbered, sizeof(numbered), "paxos_ext.node.%u", MyDatabaseId);
 	if (access(numbered, F_OK) == 0 ||
 		(paxos_n_clusters > 1 && (!first_line("paxos_ext.node", line, sizeof(line)) ||
-								  strstr(line, cluster_text(row)) == NULL)))
+								  strstr(line, paxos_uuid_text(&row->cluster_id)) == NULL)))
 		snprintf(number, sizeof(number), ".%u", MyDatabaseId);
 	snprintf(sentinel_file, sizeof(sentinel_file), "paxos_ext.node%s", number);
 	snprintf(sentinel_new, sizeof(sentinel_new), "paxos_ext.node%s.new", number);
@@ -198,7 +201,7 @@ sentinel_text(const PaxosNodeRow *row, char *text)
 	snprintf(text, SENTINEL_BYTES,
 			 "cluster %s, node %u, incarnation " UINT64_FORMAT
 			 "\npaxos_ext knows by this file that its data directory is no copy\n",
-			 cluster_text(row), row->node_id, row->incarnation);
+			 paxos_uuid_text(&row->cluster_id), row->node_id, row->incarnation);
 }
 
 /*
@@ -404,23 +407,9 @@ sentinel_says(const PaxosNodeRow *row)
 	PaxosNodeRow next = *row;
 	char expected[SENTINEL_BYTES];
 	char found[SENTINEL_BYTES];
-	int fd;
-	ssize_t n;
 
-	fd = OpenTransientFile(sentinel_file, O_RDONLY | PG_BINARY);
-	if (fd < 0)
-	{
-		if (errno == ENOENT)
-			return PX_SENTINEL_MISSING;
-		ereport(ERROR, (errcode_for_file_access(),
-						errmsg("could not open file \"%s\": %m", sentinel_file)));
-	}
-	n = read(fd, found, sizeof(found) - 1);
-	if (n < 0)
-		ereport(ERROR, (errcode_for_file_access(),
-						errmsg("could not read file \"%s\": %m", sentinel_file)));
-	(void) CloseTransientFile(fd);
-	found[n] = '\0';
+	if (!read_text(sentinel_file, found, sizeof(found)))
+		return PX_SENTINEL_MISSING;
 
 	sentinel_text(row, expected);
 	if (strcmp(found, expected) == 0)
@@ -659,13 +648,11 @@ paxos_identity_check_address(void)
 		AllocSetContextCreate(CurrentMemoryContext, "paxos own address", ALLOCSET_SMALL_SIZES);
 	MemoryContext old;
 	PaxosMember self;
-	PaxosMember *found;
-	PaxosConn *conn;
-	PGresult *res;
-	char *error = NULL;
+	char *error;
 	const char *params[1];
-	bool twin = false;
-	bool known = false;
+	const char *is_this;
+	bool twin;
+	bool known;
 
 	StartTransactionCommand();
 	known = paxos_node_member(paxos_shared->node_id, &self);
@@ -674,24 +661,12 @@ paxos_identity_check_address(void)
 		return true;
 
 	old = MemoryContextSwitchTo(cxt);
-	found = palloc(sizeof(PaxosMember));
-	*found = self;
 	params[0] = psprintf(UINT64_FORMAT, paxos_shared->instance);
-	conn = paxos_conn_open(found->conninfo, ADDRESS_TIMEOUT_MS, true, &error);
-	if (conn != NULL)
-	{
-		res = paxos_conn_exec(conn, "SELECT paxos.is_instance($1::bigint)", 1, params, 0,
-							  ADDRESS_TIMEOUT_MS, &error);
-		if (res != NULL && PQresultStatus(res) == PGRES_TUPLES_OK && PQntuples(res) == 1)
-			twin = strcmp(PQgetvalue(res, 0, 0), "f") == 0;
-		else
-			known = false;
-		if (res != NULL)
-			PQclear(res);
-		paxos_conn_close(conn);
-	}
-	else
-		known = false;
+	is_this =
+		paxos_conn_ask_once(paxos_conn_open(self.conninfo, ADDRESS_TIMEOUT_MS, true, &error),
+							"SELECT paxos.is_instance($1::bigint)", 1, params, ADDRESS_TIMEOUT_MS);
+	known = is_this != NULL;
+	twin = known && strcmp(is_this, "f") == 0;
 	MemoryContextSwitchTo(old);
 	MemoryContextDelete(cxt);
 
@@ -764,14 +739,8 @@ forget_at_rollback(SubXactEvent event, SubTransactionId ended, SubTransactionId 
 static void
 adopt_directory_at_commit(void)
 {
-	static bool registered = false;
-
-	if (!registered)
-	{
-		RegisterXactCallback(adopt_before_commit, NULL);
-		RegisterSubXactCallback(forget_at_rollback, NULL);
-		registered = true;
-	}
+	PAXOS_ONCE(RegisterXactCallback(adopt_before_commit, NULL));
+	PAXOS_ONCE(RegisterSubXactCallback(forget_at_rollback, NULL));
 	if (trusted_in == InvalidSubTransactionId)
 		trusted_in = GetCurrentSubTransactionId();
 }

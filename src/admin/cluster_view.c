@@ -25,11 +25,11 @@
 #include "utils/timestamp.h"
 
 #include "acceptor/configuration.h"
-#include "admin/form_node.h"
 #include "base/own_objects.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sql_function.h"
 #include "net/connection.h"
 
 PG_FUNCTION_INFO_V1(paxos_member_reports);

@@ -48,7 +48,6 @@
 #include "access/xact.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
-#include "storage/latch.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -57,9 +56,10 @@
 #include "acceptor/log.h"
 #include "admin/form.h"
 #include "admin/form_node.h"
-#include "base/compat.h"
 #include "base/error.h"
 #include "base/shmem.h"
+#include "base/sleep.h"
+#include "base/sql_function.h"
 #include "base/version.h"
 #include "net/connection.h"
 
@@ -80,8 +80,6 @@ text_uuid(const char *text)
 /*
  * ---- on each node ----
  */
-
-static uint32 leader_event = 0;
 
 /*
  * ---- where paxos_create_cluster() was called ----
@@ -592,10 +590,7 @@ wait_for_leader(void)
 				 errhint("See paxos.members on this node, and the servers' logs.")));
 			return;
 		}
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, 20L,
-						 paxos_wait_event(&leader_event, "PaxosFirstLeader"));
-		ResetLatch(MyLatch);
-		CHECK_FOR_INTERRUPTS();
+		PAXOS_SLEEP(20L, "PaxosFirstLeader");
 	}
 }
 

@@ -9,12 +9,11 @@
 #include "access/xlog.h"
 #include "catalog/pg_type.h"
 #include "commands/dbcommands.h"
-#include "funcapi.h"
 #include "miscadmin.h"
-#include "storage/latch.h"
 #include "storage/lock.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
+#include "utils/fmgroids.h"
 #include "utils/snapmgr.h"
 #include "utils/uuid.h"
 
@@ -27,11 +26,12 @@
 #include "admin/form.h"
 #include "admin/form_node.h"
 #include "base/clusters.h"
-#include "base/compat.h"
 #include "base/error.h"
 #include "base/node_connections.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sleep.h"
+#include "base/sql_function.h"
 #include "base/version.h"
 #include "net/connection.h"
 #include "roles/replicated.h"
@@ -47,30 +47,15 @@ PG_FUNCTION_INFO_V1(paxos_form_begin);
 /* A session that has just failed may hold the lock for a moment longer. */
 #define LOCK_PATIENCE_MS 3000
 
-char *
-paxos_uuid_text(const pg_uuid_t *uuid)
-{
-	return DatumGetCString(DirectFunctionCall1(uuid_out, UUIDPGetDatum(uuid)));
-}
-
 pg_uuid_t
 paxos_random_uuid(void)
 {
-	pg_uuid_t uuid;
-
-	if (!pg_strong_random(uuid.data, UUID_LEN))
-		ereport(ERROR,
-				(errcode(ERRCODE_INTERNAL_ERROR), errmsg("could not generate random values")));
-	uuid.data[6] = (uuid.data[6] & 0x0f) | 0x40;
-	uuid.data[8] = (uuid.data[8] & 0x3f) | 0x80;
-	return uuid;
+	return *DatumGetUUIDP(OidFunctionCall0(F_GEN_RANDOM_UUID));
 }
 
 /*
  * ---- on each node ----
  */
-
-static uint32 lock_event = 0;
 
 static bool holds_forming_lock = false;
 
@@ -111,19 +96,16 @@ paxos_require_forming_lock(void)
 static Datum
 forming_holder(FunctionCallInfo fcinfo, int cluster)
 {
-	TupleDesc desc;
 	pg_uuid_t *attempt = palloc(sizeof(pg_uuid_t));
 	Datum values[2];
 	bool nulls[2] = {false};
 
-	if (get_call_result_type(fcinfo, NULL, &desc) != TYPEFUNC_COMPOSITE)
-		elog(ERROR, "return type must be a row type");
 	LWLockAcquire(paxos_lock_of(cluster, PAXOS_LWLOCK_IDENTITY), LW_SHARED);
 	*attempt = paxos_shared_of(cluster)->form_attempt;
 	values[1] = Int32GetDatum(paxos_shared_of(cluster)->form_index);
 	LWLockRelease(paxos_lock_of(cluster, PAXOS_LWLOCK_IDENTITY));
 	values[0] = UUIDPGetDatum(attempt);
-	return HeapTupleGetDatum(heap_form_tuple(BlessTupleDesc(desc), values, nulls));
+	return paxos_result_row(fcinfo, values, nulls);
 }
 
 /* Another database of this server that the same attempt has locked: two members must not be on one
@@ -173,10 +155,7 @@ paxos_form_lock(PG_FUNCTION_ARGS)
 		LWLockRelease(paxos_identity_lock);
 		if (same_attempt || paxos_now_us() > deadline)
 			break;
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, 50L,
-						 paxos_wait_event(&lock_event, "PaxosFormingLock"));
-		ResetLatch(MyLatch);
-		CHECK_FOR_INTERRUPTS();
+		PAXOS_SLEEP(50L, "PaxosFormingLock");
 	}
 	if (mine)
 	{
@@ -220,26 +199,21 @@ paxos_form_identity(PG_FUNCTION_ARGS)
 Datum
 paxos_form_probe(PG_FUNCTION_ARGS)
 {
-	TupleDesc desc;
 	PaxosNodeRow row;
 	PaxosConfiguration c;
 	Datum values[5];
 	bool nulls[5] = {false, false, true, true, true};
 
 	paxos_require_right_place();
-	if (get_call_result_type(fcinfo, NULL, &desc) != TYPEFUNC_COMPOSITE)
-		elog(ERROR, "return type must be a row type");
 
 	values[0] = Int32GetDatum(paxos_protocol_max);
 	values[1] = CStringGetTextDatum("none");
 	PushActiveSnapshot(GetLatestSnapshot());
 	if (paxos_node_row_read(&row) && paxos_configuration_read(&c))
 	{
-		bytea *bytes = palloc(VARHDRSZ + c.value.len);
+		bytea *bytes = cstring_to_text_with_len((const char *) c.value.data, (int) c.value.len);
 		pg_uuid_t *cluster = palloc(sizeof(pg_uuid_t));
 
-		SET_VARSIZE(bytes, VARHDRSZ + c.value.len);
-		memcpy(VARDATA(bytes), c.value.data, c.value.len);
 		*cluster = row.cluster_id;
 		values[1] = CStringGetTextDatum(row.begun ? "member" : "forming");
 		values[2] = UUIDPGetDatum(cluster);
@@ -248,7 +222,7 @@ paxos_form_probe(PG_FUNCTION_ARGS)
 		nulls[2] = nulls[3] = nulls[4] = false;
 	}
 	PopActiveSnapshot();
-	return HeapTupleGetDatum(heap_form_tuple(BlessTupleDesc(desc), values, nulls));
+	return paxos_result_row(fcinfo, values, nulls);
 }
 
 int
@@ -295,15 +269,9 @@ paxos_form_reach(PG_FUNCTION_ARGS)
 					(errcode(ERRCODE_SQLCLIENT_UNABLE_TO_ESTABLISH_SQLCONNECTION),
 					 errmsg("could not connect to \"%s\" from this server", conninfos[i]),
 					 errdetail_internal("%s", error), errhint("%s", paxos_form_connect_hint)));
-		result = paxos_conn_exec(conn, "SELECT attempt::text, index FROM paxos.form_identity()", 0,
-								 NULL, 0, PAXOS_FORM_TIMEOUT_MS, &error);
-		if (result == NULL || PQresultStatus(result) != PGRES_TUPLES_OK)
-		{
-			if (result != NULL)
-			{
-				error = pchomp(PQresultErrorMessage(result));
-				PQclear(result);
-			}
+		result = paxos_conn_query(conn, "SELECT attempt::text, index FROM paxos.form_identity()", 0,
+								  NULL, PAXOS_FORM_TIMEOUT_MS, &error);
+		if (result == NULL)
 			ereport(
 				ERROR,
 				(errcode(ERRCODE_CONNECTION_EXCEPTION),
@@ -311,7 +279,6 @@ paxos_form_reach(PG_FUNCTION_ARGS)
 				 errdetail_internal("%s", error),
 				 errhint(
 					 "Use addresses that lead to the same server and database from every node.")));
-		}
 		right =
 			strcmp(PQgetvalue(result, 0, 0), attempt) == 0 && atoi(PQgetvalue(result, 0, 1)) == i;
 		PQclear(result);

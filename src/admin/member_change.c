@@ -25,17 +25,16 @@
 
 #include "access/xact.h"
 #include "miscadmin.h"
-#include "storage/latch.h"
 
 #include "acceptor/caller.h"
 #include "acceptor/configuration.h"
 #include "admin/form.h"
 #include "admin/member_change.h"
-#include "base/compat.h"
 #include "base/error.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sleep.h"
 #include "net/connection.h"
 #include "session/wait.h"
 #include "session/wait_state.h"
@@ -44,9 +43,6 @@
  * for what is in flight and for a round of promises. */
 #define PATIENCE_MS 10000
 #define LOOK_MS 20
-
-static uint32 configure_event = 0;
-static uint32 leader_event = 0;
 
 /* ------------------------------------------------------------------
  * Lists of members
@@ -69,11 +65,7 @@ members_of_value(px_bytes value, PaxosMemberList *members)
 		PaxosMember *m = &members->m[members->n++];
 
 		memset(m, 0, sizeof(*m));
-		m->node = member.node;
-		m->voter = member.voter;
-		m->joining = member.joining;
-		strlcpy(m->name, member.name, sizeof(m->name));
-		strlcpy(m->conninfo, member.conninfo, sizeof(m->conninfo));
+		paxos_member_of(&member, m);
 	}
 }
 
@@ -177,25 +169,16 @@ paxos_members_begin_change(const char *function)
  * ------------------------------------------------------------------
  */
 
-static void
-wait_a_moment(uint32 *event, const char *name)
-{
-	(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, LOOK_MS,
-					 paxos_wait_event(event, name));
-	ResetLatch(MyLatch);
-	CHECK_FOR_INTERRUPTS();
-}
-
 void
 paxos_change_await(void)
 {
-	wait_a_moment(&configure_event, "PaxosConfigure");
+	PAXOS_SLEEP(LOOK_MS, "PaxosConfigure");
 }
 
 void
 paxos_leader_await(void)
 {
-	wait_a_moment(&leader_event, "PaxosLeader");
+	PAXOS_SLEEP(LOOK_MS, "PaxosLeader");
 }
 
 px_node
@@ -308,20 +291,18 @@ paxos_members_propose(const PaxosMemberList *before, PaxosMemberList *wanted, bo
 									force ? "true" : "false",
 									psprintf("%d", left_ms)};
 
-			answer = paxos_conn_exec(conn,
-									 "SELECT result, slot, why FROM paxos.configure($1::uuid, "
-									 "$2::int, $3::int, $4::bigint, $5::bytea, $6::boolean, "
-									 "$7::int)",
-									 7, params, 0, left_ms + 2000, &error);
+			answer = paxos_conn_query(conn,
+									  "SELECT result, slot, why FROM paxos.configure($1::uuid, "
+									  "$2::int, $3::int, $4::bigint, $5::bytea, $6::boolean, "
+									  "$7::int)",
+									  7, params, left_ms + 2000, &error);
 		}
-		if (answer != NULL && PQresultStatus(answer) == PGRES_TUPLES_OK)
+		if (answer != NULL)
 		{
 			result = (px_change_result) atoi(PQgetvalue(answer, 0, 0));
 			at = (px_slot) strtoull(PQgetvalue(answer, 0, 1), NULL, 10);
 			detail = paxos_form_field(answer, 2);
 		}
-		else if (answer != NULL)
-			error = pchomp(PQresultErrorMessage(answer));
 		PQclear(answer);
 		paxos_conn_close(conn);
 

@@ -39,20 +39,19 @@
 #include "catalog/pg_class.h"
 #include "funcapi.h"
 #include "miscadmin.h"
-#include "storage/latch.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
-#include "utils/uuid.h"
 
 #include "acceptor/caller.h"
 #include "acceptor/configuration.h"
 #include "acceptor/failure_report.h"
-#include "base/compat.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sleep.h"
+#include "base/sql_function.h"
 #include "base/version.h"
 #include "command/command.h"
 #include "command/result.h"
@@ -149,14 +148,12 @@ typedef struct Report
 static Report
 ask_member(const PaxosMember *m, px_slot slot, int64 table_id, px_usec deadline)
 {
-	static uint32 wait_event = 0;
 	Report report = {0};
 	const char *params[5];
 	char *error = NULL;
 	PaxosConn *conn;
 
-	params[0] =
-		DatumGetCString(DirectFunctionCall1(uuid_out, UUIDPGetDatum(&paxos_shared->cluster_id)));
+	params[0] = paxos_uuid_text(&paxos_shared->cluster_id);
 	params[1] = psprintf("%d", paxos_version_with(m->node));
 	params[2] = psprintf("%u", paxos_shared->node_id);
 	params[3] = psprintf(UINT64_FORMAT, slot);
@@ -171,16 +168,14 @@ ask_member(const PaxosMember *m, px_slot slot, int64 table_id, px_usec deadline)
 	for (;;)
 	{
 		PGresult *res =
-			paxos_conn_exec(conn,
-							"SELECT * FROM paxos.verified($1::uuid, $2::int, $3::int, $4::bigint, "
-							"$5::bigint)",
-							5, params, 0, Max(paxos_connect_timeout_ms, 1000), &error);
+			paxos_conn_query(conn,
+							 "SELECT * FROM paxos.verified($1::uuid, $2::int, $3::int, $4::bigint, "
+							 "$5::bigint)",
+							 5, params, Max(paxos_connect_timeout_ms, 1000), &error);
 
-		if (res == NULL || PQresultStatus(res) != PGRES_TUPLES_OK)
+		if (res == NULL)
 		{
-			report.note = res == NULL ? (error != NULL ? error : pstrdup("no answer"))
-									  : pchomp(PQresultErrorMessage(res));
-			PQclear(res);
+			report.note = error != NULL ? error : pstrdup("no answer");
 			break;
 		}
 		if (PQntuples(res) > 0)
@@ -201,10 +196,7 @@ ask_member(const PaxosMember *m, px_slot slot, int64 table_id, px_usec deadline)
 			report.note = psprintf("it has not applied slot " UINT64_FORMAT " yet", slot);
 			break;
 		}
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, LOOK_MS,
-						 paxos_wait_event(&wait_event, "PaxosVerify"));
-		ResetLatch(MyLatch);
-		CHECK_FOR_INTERRUPTS();
+		PAXOS_SLEEP(LOOK_MS, "PaxosVerify");
 	}
 	paxos_conn_close(conn);
 	return report;
@@ -368,8 +360,7 @@ paxos_verify(PG_FUNCTION_ARGS)
 						errdetail("It would read the other nodes under a snapshot of this node."),
 						errhint("Call it in an autocommit statement.")));
 	paxos_require_member();
-	if (PG_ARGISNULL(0))
-		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("tbl must not be null")));
+	paxos_require_argument(fcinfo, 0, "tbl");
 	relid = PG_GETARG_OID(0);
 	if (get_rel_name(relid) == NULL)
 		paxos_raise_missing_table(relid);

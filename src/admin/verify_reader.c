@@ -15,9 +15,7 @@
 #include <inttypes.h>
 
 #include "access/htup_details.h"
-#include "funcapi.h"
 #include "miscadmin.h"
-#include "storage/latch.h"
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/inval.h"
@@ -28,8 +26,9 @@
 #include "apply/verify.h"
 #include "base/compat.h"
 #include "base/error.h"
-#include "base/require.h"
 #include "base/shmem.h"
+#include "base/sleep.h"
+#include "base/sql_function.h"
 #include "indexes/member_calls.h"
 #include "tables/table.h"
 
@@ -64,17 +63,13 @@ paxos_sql_verify_prepare(PG_FUNCTION_ARGS)
 static bool
 await_learner(const LOCKTAG *tag, uint64 timeout_ms)
 {
-	static uint32 wait_event = 0;
 	px_usec began = paxos_now_us();
 
 	while (!LockHasWaiters(tag, ExclusiveLock, true))
 	{
 		if (timeout_ms != 0 && (paxos_now_us() - began) / 1000 >= timeout_ms)
 			return false;
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, LOOK_MS,
-						 paxos_wait_event(&wait_event, "PaxosVerify"));
-		ResetLatch(MyLatch);
-		CHECK_FOR_INTERRUPTS();
+		PAXOS_SLEEP(LOOK_MS, "PaxosVerify");
 	}
 	return true;
 }
@@ -131,7 +126,6 @@ paxos_sql_verify_read(PG_FUNCTION_ARGS)
 	Snapshot snapshot = NULL;
 	TableState table = {0};
 	px_slot slot = 0;
-	TupleDesc desc;
 	int64 table_id;
 	uint64 timeout_ms;
 	LOCKTAG tag;
@@ -140,8 +134,6 @@ paxos_sql_verify_read(PG_FUNCTION_ARGS)
 	tag = lock_of_call(fcinfo);
 	table_id = PG_GETARG_INT64(4);
 	timeout_ms = paxos_arg_u64(fcinfo, 5, "timeout_ms");
-	if (get_call_result_type(fcinfo, NULL, &desc) != TYPEFUNC_COMPOSITE)
-		elog(ERROR, "return type must be a row type");
 	if (!PaxosLockHeldByMe(&tag, ExclusiveLock))
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 						errmsg("paxos.verify_prepare() has not been called with this key")));
@@ -175,5 +167,5 @@ paxos_sql_verify_read(PG_FUNCTION_ARGS)
 		values[2] = CStringGetTextDatum(psprintf("%016" PRIx64, (uint64_t) report.digest));
 	}
 	UnregisterSnapshot(snapshot);
-	PG_RETURN_DATUM(HeapTupleGetDatum(heap_form_tuple(BlessTupleDesc(desc), values, nulls)));
+	PG_RETURN_DATUM(paxos_result_row(fcinfo, values, nulls));
 }

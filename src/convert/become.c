@@ -27,8 +27,6 @@
  */
 #include "postgres.h"
 
-#include "access/genam.h"
-#include "access/htup_details.h"
 #include "access/table.h"
 #include "access/tableam.h"
 #include "access/xact.h"
@@ -53,7 +51,6 @@
 #include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
-#include "utils/fmgroids.h"
 #include "utils/fmgrprotos.h"
 #include "utils/guc.h"
 #include "utils/inval.h"
@@ -68,6 +65,7 @@
 #include "base/own_objects.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sleep.h"
 #include "base/stand_aside.h"
 #include "base/subtransaction.h"
 #include "base/utility.h"
@@ -82,6 +80,7 @@
 #include "ddl/bindings/loadable.h"
 #include "ddl/bindings/reparse.h"
 #include "ddl/bindings/since_trial.h"
+#include "ddl/catalog/cascade.h"
 #include "ddl/catalog/matview.h"
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
@@ -249,7 +248,6 @@ is_constraint_of(Oid constraint, Oid relid)
 static void
 check_dependents(Oid relid)
 {
-	Relation depend = table_open(DependRelationId, AccessShareLock);
 	Oid type = get_rel_type_id(relid);
 	List *types = list_make2_oid(type, get_array_type(type));
 	List *parts = list_concat_copy(types, paxos_conversion_relations(relid));
@@ -257,18 +255,13 @@ check_dependents(Oid relid)
 	for (int i = 0; i < list_length(parts); i++)
 	{
 		bool is_type = i < list_length(types);
-		ScanKeyData key[2];
-		SysScanDesc scan;
-		HeapTuple tuple;
+		ObjectAddress part = {is_type ? TypeRelationId : RelationRelationId, list_nth_oid(parts, i),
+							  0};
+		ListCell *lc;
 
-		ScanKeyInit(&key[0], Anum_pg_depend_refclassid, BTEqualStrategyNumber, F_OIDEQ,
-					ObjectIdGetDatum(is_type ? TypeRelationId : RelationRelationId));
-		ScanKeyInit(&key[1], Anum_pg_depend_refobjid, BTEqualStrategyNumber, F_OIDEQ,
-					ObjectIdGetDatum(list_nth_oid(parts, i)));
-		scan = systable_beginscan(depend, DependReferenceIndexId, true, NULL, 2, key);
-		while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+		foreach (lc, paxos_dependencies_on(&part))
 		{
-			Form_pg_depend d = (Form_pg_depend) GETSTRUCT(tuple);
+			Form_pg_depend d = lfirst(lc);
 			ObjectAddress other;
 
 			/* what else goes with it is part of it; publications may list it */
@@ -289,9 +282,7 @@ check_dependents(Oid relid)
 							   getObjectDescription(&other, false)),
 					 errhint("Drop what depends on the table first.")));
 		}
-		systable_endscan(scan);
 	}
-	table_close(depend, AccessShareLock);
 }
 
 /* ------------------------------------------------------------------
@@ -659,8 +650,6 @@ send_definition(void *becoming)
 static bool
 start_over(Becoming *b, px_usec deadline)
 {
-	static uint32 wait_event = 0;
-
 	paxos_part_give_up(b->set);
 	paxos_becoming_shipped(b->relid);
 	while (get_rel_relkind(b->relid) != '\0' && paxos_is_consensus_table(b->relid) &&
@@ -668,10 +657,7 @@ start_over(Becoming *b, px_usec deadline)
 	{
 		if (deadline != 0 && paxos_now_us() >= deadline)
 			return false;
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, 5L,
-						 paxos_wait_event(&wait_event, "PaxosDefinition"));
-		ResetLatch(MyLatch);
-		CHECK_FOR_INTERRUPTS();
+		PAXOS_SLEEP(5L, "PaxosDefinition");
 		AcceptInvalidationMessages();
 	}
 	return true;
@@ -689,7 +675,7 @@ ship(Becoming *b, px_usec deadline)
 	ErrorData *error;
 
 	next_transaction();
-	paxos_becoming_ships(b->relid, b->set);
+	paxos_becoming_ships(b->set);
 	PushActiveSnapshot(GetTransactionSnapshot());
 	error = caught(b, send_rows);
 	if (error != NULL)

@@ -19,7 +19,7 @@
 #include "storage/lmgr.h"
 #include "utils/fmgroids.h"
 #include "utils/hsearch.h"
-#include "utils/inval.h"
+#include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
@@ -28,6 +28,7 @@
 #include "base/invalidation.h"
 #include "base/own_scan.h"
 #include "feed/catalog.h"
+#include "tables/missing.h"
 #include "tables/table.h"
 
 /* Columns of paxos.recorded; src/sql/1.1/90-change.sql. */
@@ -90,17 +91,14 @@ paxos_recorded_read(int64 table_id, Snapshot snapshot, PaxosRecorded *recorded)
 	Oid relid = paxos_internal_relid("recorded");
 	Relation rel;
 	HeapTuple tuple;
-	bool isnull;
 
 	if (!OidIsValid(relid))
 		return false;
 	tuple = find(relid, &rel, table_id, snapshot);
 	if (HeapTupleIsValid(tuple))
 	{
-		recorded->since =
-			DatumGetInt64(heap_getattr(tuple, RECORDED_SINCE, RelationGetDescr(rel), &isnull));
-		recorded->keep_us =
-			DatumGetInt64(heap_getattr(tuple, RECORDED_KEEP, RelationGetDescr(rel), &isnull));
+		recorded->since = paxos_own_int64(rel, tuple, RECORDED_SINCE);
+		recorded->keep_us = paxos_own_int64(rel, tuple, RECORDED_KEEP);
 	}
 	table_close(rel, AccessShareLock);
 	return HeapTupleIsValid(tuple);
@@ -141,12 +139,10 @@ paxos_any_recorded(void)
 	SysScanDesc scan = paxos_own_scan(rel, InvalidOid, 0, NULL);
 	HeapTuple tuple;
 	bool any = false;
-	bool isnull;
 
 	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
 	{
-		int64 table_id =
-			DatumGetInt64(heap_getattr(tuple, RECORDED_TABLE_ID, RelationGetDescr(rel), &isnull));
+		int64 table_id = paxos_own_int64(rel, tuple, RECORDED_TABLE_ID);
 
 		if (table_id == 0)
 			continue;
@@ -203,4 +199,24 @@ paxos_is_recorded(Oid relid)
 	entry = hash_search(known, &relid, HASH_ENTER, NULL);
 	entry->recorded = is;
 	return is;
+}
+
+int64
+paxos_feed_table_id(Oid relid)
+{
+	char kind = get_rel_relkind(relid);
+	int64 table_id = paxos_table_id(relid);
+
+	if (kind == '\0')
+		paxos_raise_missing_table(relid);
+	if (table_id == 0)
+		ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
+						errmsg("\"%s\" is not a consensus table", get_rel_name(relid))));
+	if (kind == RELKIND_PARTITIONED_TABLE)
+		ereport(ERROR,
+				(errcode(ERRCODE_WRONG_OBJECT_TYPE),
+				 errmsg("\"%s\" is a partitioned table, whose rows are those of its partitions",
+						get_rel_name(relid)),
+				 errhint("Name the partition.")));
+	return table_id;
 }

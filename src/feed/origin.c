@@ -23,15 +23,14 @@
 
 #include "base/compat.h"
 #include "base/error.h"
-#include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sql_function.h"
 #include "command/command.h"
 #include "ddl/origin/members.h"
 #include "ddl/origin/retry.h"
 #include "feed/catalog.h"
 #include "feed/position.h"
 #include "keyed/submit.h"
-#include "tables/missing.h"
 #include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_record_changes);
@@ -57,20 +56,8 @@ keep_us(const Interval *keep)
 static int64
 table_to_record(Oid relid)
 {
-	char kind = get_rel_relkind(relid);
-	int64 table_id = paxos_table_id(relid);
+	int64 table_id = paxos_feed_table_id(relid);
 
-	if (kind == '\0')
-		paxos_raise_missing_table(relid);
-	if (table_id == 0)
-		ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
-						errmsg("\"%s\" is not a consensus table", get_rel_name(relid))));
-	if (kind == RELKIND_PARTITIONED_TABLE)
-		ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
-						errmsg("\"%s\" is a partitioned table, whose rows are those of its "
-							   "partitions",
-							   get_rel_name(relid)),
-						errhint("Name the partition.")));
 	if (table_id == PAXOS_KV_VERSION_TABLE_ID)
 		ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
 						errmsg("changes of %s are not recorded", "paxos.kv_version"),
@@ -89,8 +76,7 @@ paxos_record_changes(PG_FUNCTION_ARGS)
 	int64 table_id;
 
 	paxos_begin_write("paxos_record_changes()");
-	if (PG_ARGISNULL(0))
-		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("table must not be null")));
+	paxos_require_argument(fcinfo, 0, "table");
 	table_id = table_to_record(PG_GETARG_OID(0));
 	op.kind = PAXOS_DDL_RECORD;
 	op.sql =

@@ -10,7 +10,6 @@
  */
 #include "postgres.h"
 
-#include "access/htup_details.h"
 #include "catalog/pg_type.h"
 #include "fmgr.h"
 #include "miscadmin.h"
@@ -23,7 +22,6 @@
 #include "keyed/columns.h"
 #include "keyed/json.h"
 #include "keyed/sum.h"
-#include "values/value_text.h"
 
 /* ------------------------------------------------------------------
  * JSON values to text
@@ -147,7 +145,6 @@ input_text(PaxosApiColumn *c, JsonbValue *v)
 					errmsg("a JSON %s cannot be a value of type %s",
 						   JsonContainerIsArray(v->val.binary.data) ? "array" : "object",
 						   format_type_be(c->type))));
-	return NULL; /* keep compiler quiet */
 }
 
 static void
@@ -314,7 +311,6 @@ resolve_name(PaxosApiTable *t, const char *what, const OpName *ops, uint8 plain,
 			 ? errhint("Write \"column\", \"column +=\", \"column -=\" or \"column default\".")
 			 : errhint(
 				   "Write \"column\", or \"column\", a space and one of =, <>, <, <=, >, >=.")));
-	return NULL; /* keep compiler quiet */
 }
 
 static PaxosApiList

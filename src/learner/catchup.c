@@ -27,7 +27,6 @@
 #include "access/xact.h"
 #include "miscadmin.h"
 #include "port/pg_bswap.h"
-#include "utils/builtins.h"
 #include "utils/memutils.h"
 #include "utils/uuid.h"
 
@@ -37,6 +36,7 @@
 #include "acceptor/transition.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sql_function.h"
 #include "base/version.h"
 #include "learner/catchup.h"
 #include "net/connection.h"
@@ -196,8 +196,7 @@ ask(const PaxosMember *member, px_slot from, px_slot to, px_entry **entries, int
 	*n = 0;
 	if (!connect_to(member, from))
 		return NULL;
-	params[0] =
-		DatumGetCString(DirectFunctionCall1(uuid_out, UUIDPGetDatum(&paxos_shared->cluster_id)));
+	params[0] = paxos_uuid_text(&paxos_shared->cluster_id);
 	params[1] = psprintf("%d", paxos_version_with(member->node));
 	params[2] = psprintf("%u", paxos_shared->node_id);
 	params[3] = psprintf(UINT64_FORMAT, from);
@@ -251,20 +250,20 @@ ask(const PaxosMember *member, px_slot from, px_slot to, px_entry **entries, int
 	return res;
 }
 
-bool
-paxos_catchup_fetch(px_slot from, px_slot to, px_node prefer)
+/*
+ * Stores what the first member that has 'from' gives.  If 'first' is not NULL it gets that entry, with a value in the
+ * memory of 'where'.
+ */
+static bool
+fetch(px_slot from, px_slot to, px_node prefer, MemoryContext where, px_entry *first)
 {
 	MemoryContext cxt =
 		AllocSetContextCreate(CurrentMemoryContext, "paxos fetch", ALLOCSET_DEFAULT_SIZES);
 	MemoryContext old = MemoryContextSwitchTo(cxt);
 	bool stored = false;
 	ListCell *lc;
-	List *members;
 
-	/* While it gives, the member at hand is asked on. */
-	all_cut = false;
-	members = members_to_ask(conn != NULL ? conn_node : prefer, cxt);
-	foreach (lc, members)
+	foreach (lc, members_to_ask(prefer, cxt))
 	{
 		PaxosMember *member = lfirst(lc);
 		px_entry *entries;
@@ -276,6 +275,12 @@ paxos_catchup_fetch(px_slot from, px_slot to, px_node prefer)
 		res = ask(member, from, to, &entries, &n);
 		if (res == NULL)
 			continue;
+		if (first != NULL)
+		{
+			*first = entries[0];
+			first->value.data = memcpy(MemoryContextAlloc(where, first->value.len),
+									   first->value.data, first->value.len);
+		}
 		PG_TRY();
 		{
 			paxos_log_store_fetched(entries, n);
@@ -288,14 +293,11 @@ paxos_catchup_fetch(px_slot from, px_slot to, px_node prefer)
 		stored = true;
 		break;
 	}
+
 	MemoryContextSwitchTo(old);
 	MemoryContextDelete(cxt);
-
 	if (stored)
-	{
-		all_cut = false;
 		succeeded();
-	}
 	else
 	{
 		paxos_catchup_close();
@@ -305,53 +307,18 @@ paxos_catchup_fetch(px_slot from, px_slot to, px_node prefer)
 }
 
 bool
+paxos_catchup_fetch(px_slot from, px_slot to, px_node prefer)
+{
+	/* While it gives, the member at hand is asked on. */
+	all_cut = false;
+	if (!fetch(from, to, conn != NULL ? conn_node : prefer, NULL, NULL))
+		return false;
+	all_cut = false; /* another member may have said so */
+	return true;
+}
+
+bool
 paxos_catchup_entry(px_slot position, MemoryContext where, px_entry *entry)
 {
-	MemoryContext cxt =
-		AllocSetContextCreate(CurrentMemoryContext, "paxos fetch", ALLOCSET_DEFAULT_SIZES);
-	MemoryContext old = MemoryContextSwitchTo(cxt);
-	bool found = false;
-	ListCell *lc;
-	List *members;
-
-	members = members_to_ask(0, cxt);
-	foreach (lc, members)
-	{
-		PaxosMember *member = lfirst(lc);
-		px_entry *entries;
-		int n;
-		PGresult *res;
-		uint8_t *copy;
-
-		CHECK_FOR_INTERRUPTS();
-		last_asked = member->node;
-		res = ask(member, position, position, &entries, &n);
-		if (res == NULL)
-			continue;
-		copy = MemoryContextAlloc(where, entries[0].value.len);
-		memcpy(copy, entries[0].value.data, entries[0].value.len);
-		*entry = entries[0];
-		entry->value.data = copy;
-		PG_TRY();
-		{
-			paxos_log_store_fetched(entries, 1);
-		}
-		PG_FINALLY();
-		{
-			PQclear(res);
-		}
-		PG_END_TRY();
-		found = true;
-		break;
-	}
-	MemoryContextSwitchTo(old);
-	MemoryContextDelete(cxt);
-	if (found)
-		succeeded();
-	else
-	{
-		paxos_catchup_close();
-		failed();
-	}
-	return found;
+	return fetch(position, position, 0, where, entry);
 }

@@ -42,7 +42,6 @@
 #include "access/xact.h"
 #include "access/xlog.h"
 #include "miscadmin.h"
-#include "storage/latch.h"
 #include "storage/proc.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
@@ -55,11 +54,11 @@
 #include "apply/execute_set.h"
 #include "apply/open_table.h"
 #include "base/alarm.h"
-#include "base/compat.h"
 #include "base/error.h"
 #include "base/idle_node.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sleep.h"
 #include "base/stand_aside.h"
 #include "ddl/origin/propagate.h"
 #include "feed/change_wait.h"
@@ -78,7 +77,6 @@
 #include "replicated/turn.h"
 #include "replicated/watermark.h"
 #include "replicated/window.h"
-#include "session/doomed.h"
 #include "session/fitness.h"
 #include "session/queue.h"
 #include "session/running_command.h"
@@ -226,7 +224,7 @@ apply_transaction(px_slot first, px_slot last, bool careful, px_value_view *judg
 	PushActiveSnapshot(GetTransactionSnapshot());
 	MemoryContextSwitchTo(paxos_learner.value_cxt);
 	replicated = paxos_replicated_open();
-	paxos_window_begin(&paxos_learner.committed);
+	paxos_window_begin();
 	paxos_part_begin();
 
 	for (px_slot slot = first; slot <= last; slot++)
@@ -295,12 +293,7 @@ apply_transaction(px_slot first, px_slot last, bool careful, px_value_view *judg
 static void
 wait_for_session(long ms)
 {
-	static uint32 wait_event = 0;
-
-	(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, ms,
-					 paxos_wait_event(&wait_event, "PaxosLearnerTurn"));
-	ResetLatch(MyLatch);
-	CHECK_FOR_INTERRUPTS();
+	PAXOS_SLEEP(ms, "PaxosLearnerTurn");
 }
 
 /*

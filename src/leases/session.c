@@ -26,12 +26,9 @@
 #include "access/table.h"
 #include "commands/extension.h"
 #include "fmgr.h"
-#include "funcapi.h"
 #include "miscadmin.h"
 #include "storage/ipc.h"
-#include "storage/latch.h"
 #include "storage/proc.h"
-#include "tcop/utility.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
@@ -39,16 +36,18 @@
 #include "utils/guc_tables.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
-#include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
 #include "base/compat.h"
 #include "base/early_exit.h"
 #include "base/error.h"
+#include "base/once.h"
 #include "base/own_scan.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sleep.h"
+#include "base/sql_function.h"
 #include "command/result.h"
 #include "ddl/origin/members.h"
 #include "keyed/functions.h"
@@ -172,7 +171,6 @@ paxos_session_may_wait(const char *function)
 static bool
 keeper_runs(void)
 {
-	static uint32 wait_event = 0;
 	px_usec until = paxos_now_us() + KEEPER_WITHIN_US;
 
 	for (;;)
@@ -184,10 +182,7 @@ keeper_runs(void)
 		LWLockRelease(paxos_keeper_lock);
 		if (runs || paxos_now_us() >= until)
 			return runs;
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, LOOK_MS,
-						 paxos_wait_event(&wait_event, "PaxosStart"));
-		ResetLatch(MyLatch);
-		CHECK_FOR_INTERRUPTS();
+		PAXOS_SLEEP(LOOK_MS, "PaxosStart");
 	}
 }
 
@@ -463,7 +458,6 @@ need_privilege(void)
 static void
 wait_for_backlog(const PaxosSessionRow *row, Oid login)
 {
-	static uint32 wait_event = 0;
 	px_usec until =
 		paxos_now_us() + px_max64(KEEPER_WITHIN_US, (px_usec) paxos_statement_timeout_ms * 1000);
 
@@ -473,10 +467,7 @@ wait_for_backlog(const PaxosSessionRow *row, Oid login)
 	{
 		if (paxos_statement_timeout_ms != 0 && paxos_now_us() > until)
 			paxos_kept_refuse(row);
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, LOOK_MS,
-						 paxos_wait_event(&wait_event, "PaxosLock"));
-		ResetLatch(MyLatch);
-		CHECK_FOR_INTERRUPTS();
+		PAXOS_SLEEP(LOOK_MS, "PaxosLock");
 	}
 }
 
@@ -495,7 +486,6 @@ login_role(void)
 static int64
 open_connections(int64 *which, px_usec ttl_us, const char *label, bool disconnects, Submit submit)
 {
-	static bool watching = false;
 	PaxosSessionRow row = {.id = new_number(),
 						   .node = paxos_shared->node_id,
 						   .connection = true,
@@ -503,9 +493,7 @@ open_connections(int64 *which, px_usec ttl_us, const char *label, bool disconnec
 						   .role = which == &own_for_locks ? login_role() : GetOuterUserId()};
 
 	paxos_deadline_prepare();
-	if (!watching)
-		paxos_at_early_exit(at_exit);
-	watching = true;
+	PAXOS_ONCE(paxos_at_early_exit(at_exit));
 	look_after_client(ttl_us);
 	wait_for_backlog(&row, login_role());
 	paxos_kept_begin(&row, login_role(), disconnects);
@@ -713,15 +701,6 @@ ttl_argument(FunctionCallInfo fcinfo, int arg)
 	return us / 1000 * 1000;
 }
 
-static int64
-session_argument(FunctionCallInfo fcinfo, int arg)
-{
-	if (PG_ARGISNULL(arg))
-		ereport(ERROR,
-				(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("session must not be null")));
-	return PG_GETARG_INT64(arg);
-}
-
 /* paxos_session(ttl interval) */
 Datum
 paxos_session(PG_FUNCTION_ARGS)
@@ -768,7 +747,8 @@ left_as_interval(int64 session)
 Datum
 paxos_session_keep(PG_FUNCTION_ARGS)
 {
-	return left_as_interval(paxos_session_use(true, session_argument(fcinfo, 0)));
+	paxos_require_argument(fcinfo, 0, "session");
+	return left_as_interval(paxos_session_use(true, PG_GETARG_INT64(0)));
 }
 
 /* The result of paxos.session_vouched() shows these columns. */

@@ -23,9 +23,9 @@
 #include "miscadmin.h"
 #include "storage/fd.h"
 #include "utils/timestamp.h"
-#include "utils/wait_event.h"
 
 #include "base/compat.h"
+#include "base/once.h"
 #include "base/shmem.h"
 #include "net/connection.h"
 #include "net/login.h"
@@ -52,7 +52,6 @@ struct PaxosConn
 };
 
 static PaxosConn *open_conns = NULL;
-static bool callback_registered = false;
 static uint32 connect_event = 0;
 static uint32 exec_event = 0;
 
@@ -249,11 +248,7 @@ paxos_conn_connect(const char *conninfo, const char *application_name, int timeo
 {
 	PaxosConn *c;
 
-	if (!callback_registered)
-	{
-		RegisterXactCallback(xact_callback, NULL);
-		callback_registered = true;
-	}
+	PAXOS_ONCE(RegisterXactCallback(xact_callback, NULL));
 
 	c = MemoryContextAllocZero(TopMemoryContext, sizeof(PaxosConn));
 	c->next = open_conns;
@@ -413,6 +408,34 @@ paxos_conn_exec(PaxosConn *c, const char *sql, int n_params, const char *const *
 	*error = psprintf("no answer within %d ms", timeout_ms);
 	give_up(c);
 	return NULL;
+}
+
+PGresult *
+paxos_conn_query(PaxosConn *c, const char *sql, int n_params, const char *const *params,
+				 int timeout_ms, char **error)
+{
+	PGresult *result = paxos_conn_exec(c, sql, n_params, params, 0, timeout_ms, error);
+
+	if (result == NULL || PQresultStatus(result) == PGRES_TUPLES_OK)
+		return result;
+	*error = pchomp(PQresultErrorMessage(result));
+	PQclear(result);
+	return NULL;
+}
+
+char *
+paxos_conn_ask_once(PaxosConn *c, const char *sql, int n_params, const char *const *params,
+					int timeout_ms)
+{
+	char *error;
+	PGresult *result =
+		c != NULL ? paxos_conn_query(c, sql, n_params, params, timeout_ms, &error) : NULL;
+	char *value =
+		result != NULL && PQntuples(result) == 1 ? pstrdup(PQgetvalue(result, 0, 0)) : NULL;
+
+	PQclear(result);
+	paxos_conn_close(c);
+	return value;
 }
 
 static bool client_is_node = false;

@@ -15,13 +15,12 @@
  */
 #include "postgres.h"
 
-#include "access/htup_details.h"
 #include "access/table.h"
-#include "catalog/indexing.h"
 #include "utils/builtins.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
 
+#include "base/own_scan.h"
 #include "base/shmem.h"
 #include "notify/apply.h"
 #include "replicated/parts.h"
@@ -34,7 +33,6 @@ leave(Relation rel, px_slot slot, int *number, const PaxosWriteSet *body)
 	{
 		Datum values[PAXOS_NOTIFICATION_COLUMNS];
 		bool nulls[PAXOS_NOTIFICATION_COLUMNS] = {false};
-		HeapTuple tuple;
 
 		values[PAXOS_NOTIFICATION_SLOT - 1] = Int64GetDatum((int64) slot);
 		values[PAXOS_NOTIFICATION_NUMBER - 1] = Int32GetDatum((*number)++);
@@ -42,9 +40,7 @@ leave(Relation rel, px_slot slot, int *number, const PaxosWriteSet *body)
 			CStringGetTextDatum(body->notifications[i].channel);
 		values[PAXOS_NOTIFICATION_PAYLOAD - 1] =
 			CStringGetTextDatum(body->notifications[i].payload);
-		tuple = heap_form_tuple(RelationGetDescr(rel), values, nulls);
-		CatalogTupleInsert(rel, tuple);
-		heap_freetuple(tuple);
+		paxos_own_insert(rel, values, nulls);
 	}
 }
 

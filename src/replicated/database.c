@@ -22,10 +22,11 @@
 #include "catalog/indexing.h"
 #include "utils/inval.h"
 #include "utils/rel.h"
-#include "utils/snapmgr.h"
 
 #include "base/error.h"
 #include "base/invalidation.h"
+#include "base/once.h"
+#include "base/own_scan.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "core/px_table.h"
@@ -76,11 +77,7 @@ count_rows(Oid relid, Snapshot snapshot)
 static int
 current_rows(void)
 {
-	static bool registered = false;
-
-	if (!registered)
-		paxos_register_relcache_callback(invalidate);
-	registered = true;
+	PAXOS_ONCE(paxos_register_relcache_callback(invalidate));
 	while (loaded_at != invalidations)
 	{
 		uint64 began_at = invalidations;
@@ -161,16 +158,11 @@ paxos_database_clear(void)
 {
 	Oid relid = paxos_internal_relid(PAXOS_DATABASE_TABLE);
 	Relation rel;
-	SysScanDesc scan;
-	HeapTuple tuple;
 
 	if (!OidIsValid(relid))
 		return;
 	rel = table_open(relid, RowExclusiveLock);
-	scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
-		CatalogTupleDelete(rel, &tuple->t_self);
-	systable_endscan(scan);
+	paxos_own_delete_all(rel, NULL);
 	CacheInvalidateRelcache(rel);
 	table_close(rel, NoLock);
 	CommandCounterIncrement();

@@ -31,7 +31,6 @@
 #include "postgres.h"
 
 #include "access/genam.h"
-#include "access/htup_details.h"
 #include "access/stratnum.h"
 #include "access/table.h"
 #include "catalog/indexing.h"
@@ -43,6 +42,8 @@
 #include "utils/snapmgr.h"
 #include "utils/uuid.h"
 
+#include "base/own_scan.h"
+#include "base/sql_function.h"
 #include "command/command.h"
 #include "command/result.h"
 #include "replicated/own_table.h"
@@ -65,19 +66,11 @@
  * front of the oldest row until a vacuum; starting here steps over them. */
 static px_slot oldest_hint = 0;
 
-static int64
-int64_of(HeapTuple tuple, TupleDesc desc, int column)
-{
-	bool isnull;
-
-	return DatumGetInt64(heap_getattr(tuple, column, desc, &isnull));
-}
-
 static void
 delete_request(Relation rel, HeapTuple tuple, PaxosRequests *requests)
 {
 	requests->count--;
-	requests->bytes -= int64_of(tuple, RelationGetDescr(rel), REQUEST_BYTES);
+	requests->bytes -= paxos_own_int64(rel, tuple, REQUEST_BYTES);
 	CatalogTupleDelete(rel, &tuple->t_self);
 }
 
@@ -87,7 +80,6 @@ paxos_request_find(const pg_uuid_t *id, uint64 log_time_us, PaxosRequests *reque
 {
 	Oid index;
 	Relation rel = paxos_own_table("request", "request_pkey", &index);
-	TupleDesc desc = RelationGetDescr(rel);
 	ScanKeyData key;
 	SysScanDesc scan;
 	HeapTuple tuple;
@@ -98,19 +90,16 @@ paxos_request_find(const pg_uuid_t *id, uint64 log_time_us, PaxosRequests *reque
 	tuple = systable_getnext(scan);
 	if (HeapTupleIsValid(tuple))
 	{
-		if ((uint64) int64_of(tuple, desc, REQUEST_EXPIRES) < log_time_us)
+		if ((uint64) paxos_own_int64(rel, tuple, REQUEST_EXPIRES) < log_time_us)
 			delete_request(rel, tuple, requests);
 		else
 		{
-			bool isnull;
-			bytea *bytes = DatumGetByteaPP(heap_getattr(tuple, REQUEST_RESULT, desc, &isnull));
+			bytea *bytes = DatumGetByteaPP(paxos_own_value(rel, tuple, REQUEST_RESULT));
 
 			if (!paxos_result_decode(VARDATA_ANY(bytes), VARSIZE_ANY_EXHDR(bytes), result))
-				ereport(
-					ERROR,
-					(errcode(ERRCODE_DATA_CORRUPTED),
-					 errmsg("result remembered under request id %s cannot be read",
-							DatumGetCString(DirectFunctionCall1(uuid_out, UUIDPGetDatum(id))))));
+				ereport(ERROR, (errcode(ERRCODE_DATA_CORRUPTED),
+								errmsg("result remembered under request id %s cannot be read",
+									   paxos_uuid_text(id))));
 			result->replayed = true;
 			found = true;
 		}
@@ -131,13 +120,10 @@ paxos_request_remember(const PaxosCommand *command, px_slot at_slot, uint32 inde
 	bool nulls[REQUEST_COLUMNS] = {false};
 	Size len;
 	char *encoded = paxos_result_encode(result, &len);
-	bytea *bytes = palloc(VARHDRSZ + len);
+	bytea *bytes = cstring_to_text_with_len(encoded, (int) len);
 	uint64 expires;
 	int64 images = 0;
-	HeapTuple tuple;
 
-	SET_VARSIZE(bytes, VARHDRSZ + len);
-	memcpy(VARDATA(bytes), encoded, len);
 	if (!result->failed)
 		images = (result->previous != NULL ? (int64) strlen(result->previous) : 0) +
 				 (result->current != NULL ? (int64) strlen(result->current) : 0);
@@ -157,9 +143,7 @@ paxos_request_remember(const PaxosCommand *command, px_slot at_slot, uint32 inde
 	values[REQUEST_EXPIRES - 1] = Int64GetDatum((int64) expires);
 	values[REQUEST_BYTES - 1] = Int64GetDatum(images);
 	values[REQUEST_RESULT - 1] = PointerGetDatum(bytes);
-	tuple = heap_form_tuple(RelationGetDescr(rel), values, nulls);
-	CatalogTupleInsert(rel, tuple);
-	heap_freetuple(tuple);
+	paxos_own_insert(rel, values, nulls);
 	pfree(bytes);
 	pfree(encoded);
 	requests->count++;
@@ -185,11 +169,10 @@ paxos_request_forget(uint64 log_time_us, PaxosRequests *requests)
 	{
 		bool too_much =
 			requests->count > PAXOS_MAX_REQUESTS || requests->bytes > PAXOS_MAX_REQUEST_BYTES;
-		bool too_old =
-			(uint64) int64_of(tuple, RelationGetDescr(rel), REQUEST_EXPIRES) < log_time_us &&
-			expired < EXPIRED_PER_SLOT;
+		bool too_old = (uint64) paxos_own_int64(rel, tuple, REQUEST_EXPIRES) < log_time_us &&
+					   expired < EXPIRED_PER_SLOT;
 
-		oldest_hint = (px_slot) int64_of(tuple, RelationGetDescr(rel), REQUEST_SLOT);
+		oldest_hint = (px_slot) paxos_own_int64(rel, tuple, REQUEST_SLOT);
 		if (!too_much && !too_old)
 			break;
 		if (!too_much)

@@ -17,7 +17,6 @@
 
 #include "miscadmin.h"
 #include "storage/ipc.h"
-#include "storage/latch.h"
 #include "storage/proc.h"
 #include "storage/shmem.h"
 #include "storage/spin.h"
@@ -25,10 +24,10 @@
 #include "utils/timestamp.h"
 
 #include "base/clusters.h"
-#include "base/compat.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sleep.h"
 #include "session/fitness.h"
 #include "session/running_command.h"
 #include "session/wait.h"
@@ -174,17 +173,6 @@ paxos_fitness_check(px_usec began)
 			 "Retry the transaction on another node.  See paxos_health() and paxos.members on this one.")));
 }
 
-static void
-sleep_briefly(void)
-{
-	static uint32 wait_event = 0;
-
-	(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, POLL_MS,
-					 paxos_wait_event(&wait_event, "PaxosFitness"));
-	ResetLatch(MyLatch);
-	CHECK_FOR_INTERRUPTS();
-}
-
 void
 paxos_fitness_require(void)
 {
@@ -192,7 +180,7 @@ paxos_fitness_require(void)
 
 	paxos_fitness_want();
 	while (!paxos_fitness_check(began))
-		sleep_briefly();
+		PAXOS_SLEEP(POLL_MS, "PaxosFitness");
 }
 
 bool
@@ -204,7 +192,7 @@ paxos_fitness_await(px_usec grace_us)
 
 		if (px_is_fit(own.grade) || paxos_now_us() >= own.since + grace_us)
 			return px_is_fit(own.grade);
-		sleep_briefly();
+		PAXOS_SLEEP(POLL_MS, "PaxosFitness");
 	}
 }
 

@@ -19,9 +19,7 @@
 #include "postgres.h"
 
 #include "access/htup_details.h"
-#include "access/table.h"
 #include "access/xact.h"
-#include "catalog/indexing.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_proc.h"
@@ -38,6 +36,7 @@
 #include "utils/syscache.h"
 #include "utils/varlena.h"
 
+#include "base/catalog_scan.h"
 #include "base/error.h"
 #include "ddl/apply/placeholder.h"
 #include "ddl/apply/target_schema.h"
@@ -47,17 +46,10 @@
 #include "ddl/deparse/query.h"
 #include "ddl/trial/scratch_name.h"
 #include "snapshot/functions.h"
+#include "snapshot/serve.h"
 
 #define CREATE "CREATE OR REPLACE FUNCTION "
 #define COPY_IF_MISSING "BEGIN IF to_regprocedure("
-
-static void
-raise_changed(void)
-{
-	ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-					errmsg("concurrent DDL ran while the snapshot was being described"),
-					errhint("The snapshot can be requested again.")));
-}
 
 static char *
 definition_of(Form_pg_proc form, const char *name)
@@ -67,7 +59,7 @@ definition_of(Form_pg_proc form, const char *name)
 	char *definition = paxos_function_definition(form->oid);
 
 	if (strncmp(definition, head, strlen(head)) != 0)
-		raise_changed();
+		paxos_serve_concurrent_ddl(ERROR);
 
 	/* See paxos_ddl_only_create(). */
 	return psprintf("CREATE FUNCTION %s", definition + strlen(CREATE));
@@ -153,7 +145,7 @@ paxos_trigger_function_describe(Oid function)
 	form = row != NULL ? (Form_pg_proc) GETSTRUCT(row) : NULL;
 	schema = form != NULL ? get_namespace_name(form->pronamespace) : NULL;
 	if (schema == NULL)
-		raise_changed();
+		paxos_serve_concurrent_ddl(ERROR);
 	name = psprintf("%s()", quote_qualified_identifier(schema, NameStr(form->proname)));
 
 	initStringInfo(&body);
@@ -201,14 +193,9 @@ paxos_copies_trigger_function(const Node *stmt)
 static void
 set_name(Oid function, const char *name)
 {
-	Relation catalog = table_open(ProcedureRelationId, RowExclusiveLock);
-	HeapTuple row = SearchSysCacheCopy1(PROCOID, ObjectIdGetDatum(function));
-
-	if (row == NULL)
+	if (!paxos_object_set(ProcedureRelationId, function, Anum_pg_proc_proname,
+						  DirectFunctionCall1(namein, CStringGetDatum(name)), true))
 		paxos_object_is_gone();
-	namestrcpy(&((Form_pg_proc) GETSTRUCT(row))->proname, name);
-	CatalogTupleUpdate(catalog, &row->t_self, row);
-	table_close(catalog, RowExclusiveLock);
 	CommandCounterIncrement();
 }
 

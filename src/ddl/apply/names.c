@@ -12,7 +12,6 @@
 #include "access/table.h"
 #include "access/transam.h"
 #include "access/xact.h"
-#include "catalog/indexing.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_proc.h"
@@ -29,8 +28,10 @@
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
+#include "base/catalog_scan.h"
 #include "base/compat.h"
 #include "base/error.h"
+#include "base/sleep.h"
 #include "base/stand_aside.h"
 #include "convert/access_method.h"
 #include "ddl/apply/definition.h"
@@ -116,7 +117,6 @@ maker_of_name(Oid class_id, const char *name, Oid nsp)
 void
 paxos_ddl_clear_name(Oid class_id, const char *name, Oid nsp)
 {
-	static uint32 wait_event = 0;
 	TransactionId xid;
 
 	if (!paxos_applying)
@@ -127,12 +127,7 @@ paxos_ddl_clear_name(Oid class_id, const char *name, Oid nsp)
 
 		while (TransactionIdIsInProgress(xid) &&
 			   !TimestampDifferenceExceeds(began, GetCurrentTimestamp(), NAME_PATIENCE_MS))
-		{
-			(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, 5L,
-							 paxos_wait_event(&wait_event, "PaxosLearnerName"));
-			ResetLatch(MyLatch);
-			CHECK_FOR_INTERRUPTS();
-		}
+			PAXOS_SLEEP(5L, "PaxosLearnerName");
 		if (TransactionIdIsInProgress(xid))
 			paxos_end_transaction_in_the_way(xid);
 		SetLatch(MyLatch); /* for the learner's loop, whose latch it is */
@@ -259,14 +254,8 @@ paxos_array_type_give_way(const char *name, Oid nsp)
 static void
 set_type_name(Oid type, const char *name)
 {
-	Relation catalog = table_open(TypeRelationId, RowExclusiveLock);
-	HeapTuple tuple = SearchSysCacheCopy1(TYPEOID, ObjectIdGetDatum(type));
-
-	if (!HeapTupleIsValid(tuple))
-		elog(ERROR, "cache lookup failed for type %u", type);
-	namestrcpy(&((Form_pg_type) GETSTRUCT(tuple))->typname, name);
-	CatalogTupleUpdate(catalog, &tuple->t_self, tuple);
-	table_close(catalog, RowExclusiveLock);
+	(void) paxos_object_set(TypeRelationId, type, Anum_pg_type_typname,
+							DirectFunctionCall1(namein, CStringGetDatum(name)), false);
 	CommandCounterIncrement();
 }
 

@@ -28,7 +28,6 @@
  */
 #include "postgres.h"
 
-#include "access/genam.h"
 #include "access/htup_details.h"
 #include "access/table.h"
 #include "access/transam.h"
@@ -54,7 +53,6 @@
 #include "parser/parse_type.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
-#include "utils/fmgroids.h"
 #include "utils/guc.h"
 #include "utils/hsearch.h"
 #include "utils/lsyscache.h"
@@ -63,8 +61,10 @@
 #include "utils/rel.h"
 
 #include "apply/execution.h"
+#include "base/catalog_scan.h"
 #include "base/compat.h"
 #include "base/error.h"
+#include "base/once.h"
 #include "base/own_objects.h"
 #include "base/stand_aside.h"
 #include "base/text_digest.h"
@@ -74,6 +74,7 @@
 #include "ddl/bindings/local_extension.h"
 #include "ddl/bindings/needed_extension.h"
 #include "ddl/bindings/reparse.h"
+#include "ddl/bindings/resolution.h"
 #include "ddl/catalog/cascade.h"
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
@@ -303,11 +304,7 @@ forget(XactEvent event, void *arg)
 static void
 watch_transaction(void)
 {
-	static bool registered = false;
-
-	if (!registered)
-		RegisterXactCallback(forget, NULL);
-	registered = true;
+	PAXOS_ONCE(RegisterXactCallback(forget, NULL));
 }
 
 /* ---- casts ---- */
@@ -323,15 +320,6 @@ digest_of_cast(const FormData_pg_cast *cast)
 	return psprintf("(" UINT64_FORMAT ")", paxos_text_digest(text));
 }
 
-static bool
-can_have_expressions(const PaxosDdlOp *op)
-{
-	return op->kind == PAXOS_DDL_CREATE_TABLE || op->kind == PAXOS_DDL_CREATE_INDEX ||
-		   op->kind == PAXOS_DDL_ALTER || op->kind == PAXOS_DDL_ALTER_KEYS ||
-		   op->kind == PAXOS_DDL_CREATE_TRIGGER || op->kind == PAXOS_DDL_CREATE_OBJECT ||
-		   op->kind == PAXOS_DDL_ALTER_OBJECT;
-}
-
 /* All of them, because PostgreSQL also parses the definitions that depend on what a statement alters. */
 void
 paxos_binding_send(PaxosDdlOp *op)
@@ -341,7 +329,7 @@ paxos_binding_send(PaxosDdlOp *op)
 	List *casts;
 	ListCell *lc;
 
-	if (!can_have_expressions(op) || paxos_ddl_option(op, PAXOS_OPTION_EXTENSIONS) != NULL)
+	if (!paxos_can_have_expressions(op) || paxos_ddl_option(op, PAXOS_OPTION_EXTENSIONS) != NULL)
 		return;
 	paxos_ddl_add_option(op, PAXOS_OPTION_EXTENSIONS, paxos_extension_digests());
 	if (paxos_database_replicates_all_kinds())
@@ -364,7 +352,7 @@ casts_of(const PaxosDdlOp *op)
 {
 	const char *casts = paxos_ddl_option(op, PAXOS_OPTION_CASTS);
 
-	if (casts == NULL && (can_have_expressions(op) || op->kind == PAXOS_DDL_CONVERT))
+	if (casts == NULL && (paxos_can_have_expressions(op) || op->kind == PAXOS_DDL_CONVERT))
 		return "";
 	return casts;
 }
@@ -640,32 +628,24 @@ paxos_binding_check_noted(void)
 {
 	List *objects = noted;
 	List *unexpected;
-	Relation depend;
 	ListCell *lc;
+	ListCell *ld;
 
 	if (objects == NIL)
 		return;
 	noted = NIL;
 	unexpected = paxos_binding_unexpected_casts();
-	depend = table_open(DependRelationId, AccessShareLock);
 	foreach (lc, objects)
 	{
 		const ObjectAddress *object = lfirst(lc);
 		Oid id = object->classId == AttrDefaultRelationId
 					 ? GetAttrDefaultOid(object->objectId, (AttrNumber) object->objectSubId)
 					 : object->objectId;
-		ScanKeyData key[2];
-		SysScanDesc scan;
-		HeapTuple tuple;
 
-		ScanKeyInit(&key[0], Anum_pg_depend_classid, BTEqualStrategyNumber, F_OIDEQ,
-					ObjectIdGetDatum(object->classId));
-		ScanKeyInit(&key[1], Anum_pg_depend_objid, BTEqualStrategyNumber, F_OIDEQ,
-					ObjectIdGetDatum(id));
-		scan = systable_beginscan(depend, DependDependerIndexId, true, NULL, 2, key);
-		while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+		foreach (ld, paxos_scan_dependencies_of(object->classId, id))
 		{
-			Form_pg_depend d = (Form_pg_depend) GETSTRUCT(tuple);
+			HeapTuple tuple = lfirst(ld);
+			Form_pg_depend d = lfirst_form(ld);
 			bool is_recorded_now =
 				TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(tuple->t_data));
 
@@ -676,11 +656,9 @@ paxos_binding_check_noted(void)
 			if (is_recorded_now)
 				require_existence(&(ObjectAddress){d->refclassid, d->refobjid, 0});
 		}
-		systable_endscan(scan);
 		if (unexpected != NIL)
 			check_casts((Node *) paxos_stored_trees(&(ObjectAddress){object->classId, id, 0}),
 						unexpected);
 	}
-	table_close(depend, AccessShareLock);
 	list_free_deep(objects);
 }

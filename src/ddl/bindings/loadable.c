@@ -16,9 +16,7 @@
  */
 #include "postgres.h"
 
-#include "access/genam.h"
 #include "access/htup_details.h"
-#include "access/table.h"
 #include "access/transam.h"
 #include "access/xact.h"
 #include "catalog/namespace.h"
@@ -43,8 +41,10 @@
 #include "utils/varlena.h"
 
 #include "base/address_list.h"
+#include "base/catalog_scan.h"
 #include "base/command_text.h"
 #include "base/error.h"
+#include "base/once.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
@@ -469,26 +469,18 @@ check_extension(Oid extension)
 void
 paxos_loadable_check_extensions(void)
 {
-	Relation catalog = table_open(ExtensionRelationId, AccessShareLock);
-	List *changed = NIL;
-	SysScanDesc scan;
-	HeapTuple row;
 	ListCell *lc;
 
 	CommandCounterIncrement();
-	scan = systable_beginscan(catalog, InvalidOid, false, NULL, 0, NULL);
-	while (HeapTupleIsValid(row = systable_getnext(scan)))
+	foreach (lc, paxos_scan_all(ExtensionRelationId, NULL))
 	{
-		const FormData_pg_extension *form = (Form_pg_extension) GETSTRUCT(row);
+		HeapTuple row = lfirst(lc);
+		const FormData_pg_extension *form = lfirst_form(lc);
 
 		if (TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(row->t_data)) &&
 			strcmp(NameStr(form->extname), PAXOS_EXTENSION) != 0)
-			changed = lappend_oid(changed, form->oid);
+			check_extension(form->oid);
 	}
-	systable_endscan(scan);
-	table_close(catalog, AccessShareLock);
-	foreach (lc, changed)
-		check_extension(lfirst_oid(lc));
 }
 
 static void
@@ -673,8 +665,6 @@ forget_changes(XactEvent event, void *arg)
 static void
 remember(const PaxosChange *change)
 {
-	static bool registered = false;
-
 	/* Later steps can bring older definitions within reach, such as the views of a table that gets a column of the type. */
 	int64 unseen = PaxosTableId(paxos_applied_here() + 1, 0);
 	int64 last;
@@ -683,9 +673,7 @@ remember(const PaxosChange *change)
 
 	AcceptInvalidationMessages();
 	last = last_change(change);
-	if (!registered)
-		RegisterXactCallback(forget_changes, NULL);
-	registered = true;
+	PAXOS_ONCE(RegisterXactCallback(forget_changes, NULL));
 	caller = MemoryContextSwitchTo(TopTransactionContext);
 	copy = palloc(sizeof(PaxosChange));
 	*copy = (PaxosChange){.object = change->object,

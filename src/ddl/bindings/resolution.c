@@ -22,7 +22,6 @@
 
 #include "access/genam.h"
 #include "access/htup_details.h"
-#include "access/table.h"
 #include "access/transam.h"
 #include "catalog/dependency.h"
 #include "catalog/namespace.h"
@@ -41,13 +40,13 @@
 #include "commands/extension.h"
 #include "parser/scanner.h"
 #include "utils/catcache.h"
-#include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/regproc.h"
 #include "utils/syscache.h"
 #include "utils/varlena.h"
 
 #include "base/address_list.h"
+#include "base/command_text.h"
 #include "base/compat.h"
 #include "command/ddl_option.h"
 #include "ddl/bindings/resolution.h"
@@ -80,8 +79,8 @@ paxos_replicated_whole(const ObjectAddress *part, ObjectAddress *whole)
 		   (place == PAXOS_PLACE_OBJECT && paxos_object_of_id(id, whole, &altered));
 }
 
-static bool
-has_expressions(const PaxosDdlOp *op)
+bool
+paxos_can_have_expressions(const PaxosDdlOp *op)
 {
 	return op->kind == PAXOS_DDL_CREATE_TABLE || op->kind == PAXOS_DDL_CREATE_INDEX ||
 		   op->kind == PAXOS_DDL_ALTER || op->kind == PAXOS_DDL_ALTER_KEYS ||
@@ -265,7 +264,6 @@ reach(List *reached, ObjectAddresses *known, Oid class_id, Oid object_id)
 static List *
 reachable_from(const PaxosDdlOp *op, ObjectAddresses *known)
 {
-	Relation depend = table_open(DependRelationId, AccessShareLock);
 	List *reached = NIL;
 
 	for (int i = 0; i < op->n_tables; i++)
@@ -281,9 +279,6 @@ reachable_from(const PaxosDdlOp *op, ObjectAddresses *known)
 	for (int i = 0; i < list_length(reached); i++)
 	{
 		const ObjectAddress *object = list_nth(reached, i);
-		ScanKeyData key[2];
-		SysScanDesc scan;
-		HeapTuple tuple;
 		ListCell *lc;
 
 		if (object->classId == TypeRelationId)
@@ -291,20 +286,13 @@ reachable_from(const PaxosDdlOp *op, ObjectAddresses *known)
 		foreach (lc, paxos_domain_constraints(object))
 			reached = reach(reached, known, ConstraintRelationId,
 							((ObjectAddress *) lfirst(lc))->objectId);
-		ScanKeyInit(&key[0], Anum_pg_depend_classid, BTEqualStrategyNumber, F_OIDEQ,
-					ObjectIdGetDatum(object->classId));
-		ScanKeyInit(&key[1], Anum_pg_depend_objid, BTEqualStrategyNumber, F_OIDEQ,
-					ObjectIdGetDatum(object->objectId));
-		scan = systable_beginscan(depend, DependDependerIndexId, true, NULL, 2, key);
-		while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+		foreach (lc, paxos_dependencies_of(object))
 		{
-			Form_pg_depend d = (Form_pg_depend) GETSTRUCT(tuple);
+			const FormData_pg_depend *d = lfirst(lc);
 
 			reached = reach(reached, known, d->refclassid, d->refobjid);
 		}
-		systable_endscan(scan);
 	}
-	table_close(depend, AccessShareLock);
 	return reached;
 }
 
@@ -373,7 +361,7 @@ paxos_may_use_cast(const PaxosDdlOp *op, const FormData_pg_cast *cast)
 {
 	ObjectAddresses *reachable = new_object_addresses();
 
-	if (!has_expressions(op))
+	if (!paxos_can_have_expressions(op))
 		return false;
 	(void) reachable_from(op, reachable);
 	return may_use(cast, reachable);
@@ -384,7 +372,7 @@ paxos_need_casts(PaxosDdlOp *op)
 {
 	ListCell *lc;
 
-	foreach (lc, has_expressions(op) ? casts_of(op) : NIL)
+	foreach (lc, paxos_can_have_expressions(op) ? casts_of(op) : NIL)
 		paxos_object_need(
 			op, paxos_object_id(CastRelationId, ((ObjectAddress *) lfirst(lc))->objectId));
 }
@@ -397,16 +385,12 @@ paxos_subdictionary_name(const ObjectAddress *object)
 						  : NULL;
 	bool isnull = true;
 	Datum options = 0;
-	ListCell *lc;
+	DefElem *option;
 
 	if (tuple != NULL)
 		options = SysCacheGetAttr(TSDICTOID, tuple, Anum_pg_ts_dict_dictinitoption, &isnull);
-	foreach (lc, isnull ? NIL : deserialize_deflist(options))
-	{
-		if (strcmp(lfirst_node(DefElem, lc)->defname, "dictionary") == 0)
-			return PaxosQualifiedNameList(defGetString(lfirst(lc)));
-	}
-	return NIL;
+	option = isnull ? NULL : paxos_find_option(deserialize_deflist(options), "dictionary");
+	return option != NULL ? PaxosQualifiedNameList(defGetString(option)) : NIL;
 }
 
 Oid
@@ -465,7 +449,7 @@ paxos_last_change_of(const List *objects)
 List *
 paxos_overloads_mentioned(const PaxosDdlOp *op)
 {
-	return has_expressions(op) ? overloads_in_text(op->sql) : NIL;
+	return paxos_can_have_expressions(op) ? overloads_in_text(op->sql) : NIL;
 }
 
 int64
@@ -524,7 +508,7 @@ paxos_resolution_last_change(const PaxosDdlOp *op)
 {
 	int64 last;
 
-	if (!has_expressions(op))
+	if (!paxos_can_have_expressions(op))
 		return 0;
 	last = paxos_last_change_of(list_concat(casts_of(op), changeable_types_of(op)));
 	last = later(last, paxos_overloads_last_change(op->sql));
