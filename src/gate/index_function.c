@@ -446,7 +446,7 @@ paxos_index_function_needs_hook(Oid function)
 	if (facts.is_installed && creating_extension)
 		return false;
 
-	/* A trial opens its copies with a search path of ours. */
+	/* A trial opens indexes with a search path of ours. */
 	if (facts.is_installed && facts.is_immutable && paxos_trying)
 		return true;
 	return facts.is_called || (facts.is_immutable && facts.is_trusted && paxos_limits_user_code());

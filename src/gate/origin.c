@@ -441,7 +441,7 @@ follow_new_values(const PaxosCodeUser *user)
 			 errhint("Convert the columns of that type first.")));
 }
 
-/* ALTER COLUMN ... TYPE creates it again from its text.  The copy in the trial has no statistics objects. */
+/* ALTER COLUMN ... TYPE creates it again from its text.  The trial does not examine statistics objects. */
 static void
 check_new_statistics(const ObjectAddress *statistics)
 {

@@ -495,22 +495,18 @@ index_build_range_scan(Relation rel, Relation index, IndexInfo *info, bool allow
 {
 	PaxosIndexBuild build = {rel, callback, state, info->ii_Expressions};
 	bool hooked = paxos_index_build_hook != NULL;
-	int nest_level;
-	Relation outer;
+	int nest_level = paxos_fixed_rows_build(rel, index, info);
+	Relation outer = begin_heap_scan(rel);
 	volatile double n_rows = 0;
-
-	if (paxos_rows_are_hidden)
-		return paxos_hidden_build(info);
-	nest_level = paxos_fixed_rows_build(rel, index, info);
-	outer = begin_heap_scan(rel);
 
 	PG_TRY();
 	{
 		if (hooked)
 			paxos_index_build_scan_hook(index, false);
 		n_rows = heap->index_build_range_scan(
-			rel, index, info, allow_sync, any_visible, progress, start, n_blocks,
-			hooked ? paxos_index_build_hook : callback, hooked ? &build : state, scan);
+			rel, index, info, allow_sync && !paxos_rows_are_hidden, any_visible, progress, start,
+			paxos_rows_are_hidden ? 0 : n_blocks, hooked ? paxos_index_build_hook : callback,
+			hooked ? &build : state, scan);
 		if (hooked)
 			paxos_index_build_scan_hook(index, true);
 	}
@@ -520,7 +516,7 @@ index_build_range_scan(Relation rel, Relation index, IndexInfo *info, bool allow
 	}
 	PG_END_TRY();
 	paxos_settings_restore(nest_level);
-	return n_rows;
+	return paxos_rows_are_hidden ? paxos_hidden_build(info) : n_rows;
 }
 
 static void

@@ -55,6 +55,7 @@
 #include "sequences/ordered_catalog.h"
 #include "tables/table.h"
 #include "writeset/propose.h"
+#include "row_locks/access_method.h"
 
 /* The transaction in which PostgreSQL's own nextval() was about to run. */
 static LocalTransactionId unreplaced_in = InvalidLocalTransactionId;
@@ -188,7 +189,7 @@ has_partition_bound(const Node *stmt)
 }
 
 /*
- * A trial prepares the defaults of its empty copies, but evaluates only those that claim not to be
+ * A trial prepares the defaults of tables whose rows are hidden, but evaluates only those that claim not to be
  * volatile.  It can therefore reach nextval() only through a user's function that makes this claim, or
  * through a partition bound.
  */
@@ -327,7 +328,10 @@ paxos_sequence_calls_utility(PaxosUtility *u)
 	if (IsA(stmt, DiscardStmt) && (((DiscardStmt *) stmt)->target == DISCARD_SEQUENCES ||
 								   ((DiscardStmt *) stmt)->target == DISCARD_ALL))
 		paxos_ordered_discard();
-	if (IsA(stmt, AlterSeqStmt) && !paxos_applying && paxos_extension_here())
+
+	/* A smaller type of the column exhausts its identity instead (sequences/apply.c). */
+	if (IsA(stmt, AlterSeqStmt) && !paxos_applying && paxos_extension_here() &&
+		!(paxos_rows_are_hidden && u->context == PROCESS_UTILITY_SUBCOMMAND))
 		refresh_before_alter((AlterSeqStmt *) stmt);
 	if (IsA(stmt, TruncateStmt))
 		truncated = ((TruncateStmt *) stmt)->restart_seqs && !paxos_trying &&

@@ -35,10 +35,8 @@
 #include "utils/rel.h"
 #include "utils/syscache.h"
 
-#include "base/command_text.h"
 #include "base/compat.h"
 #include "base/invalidation.h"
-#include "base/once.h"
 #include "base/settings.h"
 #include "base/stand_aside.h"
 #include "ddl/catalog/object.h"
@@ -206,7 +204,11 @@ scan_relids(int limit)
 bool
 paxos_ordered_any(void)
 {
-	PAXOS_ONCE(paxos_register_relcache_callback(invalidate_any));
+	static bool registered = false;
+
+	if (!registered)
+		paxos_register_relcache_callback(invalidate_any);
+	registered = true;
 
 	/* An invalidation during the scan makes it unknown again. */
 	while (any == ANY_UNKNOWN)
@@ -504,6 +506,19 @@ paxos_ordered_create(Oid relid, const px_sequence_position *start)
 	paxos_ordered_store(&sequence);
 }
 
+static bool
+has_restart(const List *options)
+{
+	ListCell *lc;
+
+	foreach (lc, options)
+	{
+		if (strcmp(lfirst_node(DefElem, lc)->defname, "restart") == 0)
+			return true;
+	}
+	return false;
+}
+
 void
 paxos_ordered_alter(Oid relid, List *options)
 {
@@ -511,7 +526,7 @@ paxos_ordered_alter(Oid relid, List *options)
 
 	if (!paxos_ordered_find(relid, &sequence))
 		elog(ERROR, "sequence %u is not ordered", relid);
-	if (paxos_find_option(options, "restart") != NULL)
+	if (has_restart(options))
 	{
 		paxos_sequence_alter(relid, options);
 		paxos_ordered_restart(&sequence, paxos_sequence_position(relid));

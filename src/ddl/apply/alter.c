@@ -449,8 +449,8 @@ name_free_in_both(Oid table, const char *prefix, const char *label, Oid nsp)
  * everywhere; and one that is taken, by something of another consensus table perhaps,
  * would keep every learner at this slot for ever.  So they give way.
  */
-static void
-make_way(Oid table, Oid nsp)
+void
+paxos_alter_make_way(Oid table, Oid nsp)
 {
 	Oid array = get_array_type(get_rel_type_id(table));
 	Oid type = type_named(paxos_relation_name(table), nsp);
@@ -502,7 +502,7 @@ bind_schema(AlterObjectSchemaStmt *stmt, Oid table)
 		return;
 	foreach (lc, paxos_ddl_names_taken(table))
 		name_must_be_free(lfirst(lc), nsp);
-	make_way(table, nsp);
+	paxos_alter_make_way(table, nsp);
 }
 
 /* REINDEX CONCURRENTLY can give the name to a new index until the lock is held. */

@@ -26,8 +26,11 @@ extern bool paxos_switches_trigger(const AlterTableCmd *cmd);
 /* Statements of a command with PAXOS_DDL_TREE; 'made': the table that it has just made. */
 extern List *paxos_alter_run(const PaxosDdlOp *op, List *statements, Oid made);
 
-/* The same on a copy, which no foreign key concerns. */
-extern void paxos_alter_run_on(const PaxosDdlOp *op, Oid copy);
+/* Before SET SCHEMA: the names that each node has chosen by itself give way. */
+extern void paxos_alter_make_way(Oid table, Oid nsp);
+
+/* Only the statements, on one table, for a rehearsal. */
+extern void paxos_alter_run_on(const PaxosDdlOp *op, Oid table);
 
 /* Do these clauses of ALTER TABLE drop the constraint? */
 extern bool paxos_drops_constraint(List *cmds, const char *constraint);

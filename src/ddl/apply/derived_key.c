@@ -5,7 +5,7 @@
  * A foreign key to a partitioned table has a derived constraint on the referencing table for each partition.  Each node
  * names those by itself, avoiding the names of all constraints in the schema, including local ones.  So their names must
  * not decide anything, and one that has a name that a statement needs is renamed.  The origin treats such names as free
- * (paxos_constraint_name_is_taken()).
+ *  (ddl/trial/effect.c).
  *
  * ALTER COLUMN ... TYPE drops constraints and creates them again, in an order that differs between nodes.  A key that it
  * derives can take the name of a constraint that is still to come, so the object access hook renames that at once.
@@ -223,16 +223,15 @@ paxos_derived_key_access(ObjectAccessType access, Oid class_id, Oid object_id, i
 }
 
 void
-paxos_utility_past_derived_keys(PlannedStmt *p, const char *sql)
+paxos_run_past_derived_keys(const Node *stmt, void (*run)(void *arg), void *arg)
 {
-	const Node *stmt = p->utilityStmt;
 	Needs needs = free_names(stmt);
 	Needs *outer = running;
 
 	running = IsA(stmt, AlterTableStmt) ? &needs : NULL;
 	PG_TRY();
 	{
-		paxos_ddl_process(p, sql);
+		run(arg);
 	}
 	PG_FINALLY();
 	{

@@ -5,12 +5,12 @@
 #ifndef PAXOS_DDL_APPLY_DERIVED_KEY_H
 #define PAXOS_DDL_APPLY_DERIVED_KEY_H
 
-#include "nodes/plannodes.h"
+#include "nodes/nodes.h"
 
 #include "base/hook_call.h"
 
-/* ProcessUtility(), during which no derived key has a name that the statement needs. */
-extern void paxos_utility_past_derived_keys(PlannedStmt *p, const char *sql);
+/* Calls the function that executes the statement.  Meanwhile no derived key has a name that the statement needs. */
+extern void paxos_run_past_derived_keys(const Node *stmt, void (*run)(void *arg), void *arg);
 
 /* Before a statement that is executed in another way, and that derives no keys itself. */
 extern void paxos_derived_keys_give_way(const Node *stmt);

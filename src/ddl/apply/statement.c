@@ -64,6 +64,7 @@
 #include "indexes/entry.h"
 #include "session/yield.h"
 #include "tables/table.h"
+#include "ddl/apply/drop_events.h"
 
 /* ------------------------------------------------------------------
  * Names of this node
@@ -183,6 +184,18 @@ paxos_ddl_give_multirange(Oid type)
 		AlterTypeOwner_oid(multirange.objectId, paxos_object_owner(&range), true);
 }
 
+typedef struct Statement
+{
+	PlannedStmt *planned;
+	const char *sql;
+} Statement;
+
+static void
+process(void *statement)
+{
+	paxos_ddl_process(((Statement *) statement)->planned, ((Statement *) statement)->sql);
+}
+
 /* Two statements mean something else in commands and snapshots than they do to PostgreSQL. */
 static void
 execute(PlannedStmt *p, const char *sql)
@@ -196,7 +209,7 @@ execute(PlannedStmt *p, const char *sql)
 	else if (paxos_links_parents(stmt))
 		paxos_link_parents((AlterTableStmt *) stmt);
 	else
-		paxos_utility_past_derived_keys(p, sql);
+		paxos_run_past_derived_keys(p->utilityStmt, process, &(Statement){p, sql});
 	paxos_among_neighbors = false;
 	if (IsA(stmt, AlterOwnerStmt) && ((AlterOwnerStmt *) stmt)->objectType == OBJECT_TYPE)
 	{

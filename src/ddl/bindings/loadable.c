@@ -726,7 +726,7 @@ change_of_rows(Oid relid)
 }
 
 /*
- * The copy on which ALTER TABLE is tried has nothing that depends on it.  So the slot finds out whether there is
+ * The trial of ALTER TABLE does not examine what depends on the table.  So the slot finds out whether there is
  * something to check, and has the statement retried as a transaction (ddl/origin/retry.c).
  */
 static void

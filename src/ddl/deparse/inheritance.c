@@ -2,7 +2,7 @@
  * inheritance.c
  *	  What a table inherits, as a statement.
  *
- * A child is always created as a table by itself, in the log, in a snapshot and as a copy for a trial.  Its columns then
+ * A child is always created as a table by itself, in the log and in a snapshot.  Its columns then
  * have the same numbers everywhere, in whichever order it and its parents have got them.  One more statement links it:
  *
  *		ALTER TABLE child SET (paxos.inherits, column.a = '2', check.c = '1 local'), INHERIT parent, INHERIT other

@@ -80,6 +80,7 @@
 #include "snapshot/object_order.h"
 #include "tables/constraint.h"
 #include "tables/table.h"
+#include "ddl/catalog/stored_tree.h"
 
 /* ------------------------------------------------------------------
  * What it may consist of
@@ -352,7 +353,7 @@ paxos_deparse_expression(Relation rel, Node *expr)
 }
 
 static bool
-names_sequence(Node *node, void *context)
+names_relation(Node *node, void *context)
 {
 	if (node == NULL)
 		return false;
@@ -360,7 +361,13 @@ names_sequence(Node *node, void *context)
 		!((Const *) node)->constisnull &&
 		DatumGetObjectId(((Const *) node)->constvalue) == *(Oid *) context)
 		return true;
-	return expression_tree_walker(node, names_sequence, context);
+	return expression_tree_walker(node, names_relation, context);
+}
+
+bool
+paxos_part_names_relation(const ObjectAddress *part, Oid relid)
+{
+	return names_relation((Node *) paxos_stored_trees(part), &relid);
 }
 
 bool
@@ -487,7 +494,7 @@ paxos_serial_sequence(Relation rel, AttrNumber attnum)
 		int32 column;
 
 		if (!sequenceIsOwned(sequence, DEPENDENCY_AUTO, &table, &column) || column != attnum ||
-			!names_sequence(paxos_ddl_default(rel, attnum), &sequence))
+			!names_relation(paxos_ddl_default(rel, attnum), &sequence))
 			continue;
 		if (!paxos_is_serial_like(att))
 			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),

@@ -6,6 +6,7 @@
 #ifndef PAXOS_DDL_DEPARSE_TABLE_H
 #define PAXOS_DDL_DEPARSE_TABLE_H
 
+#include "catalog/objectaddress.h"
 #include "access/attnum.h"
 #include "catalog/pg_trigger.h"
 #include "lib/stringinfo.h"
@@ -120,5 +121,8 @@ extern char *paxos_ddl_next_value(Oid relid, AttrNumber attnum, Oid sequence);
 
 /* The names that a table takes in its schema; not of sequences, which give way. */
 extern List *paxos_ddl_names_taken(Oid relid);
+
+/* Has an expression of this part the relation as a constant?  The dependency on one of its columns would hide that. */
+extern bool paxos_part_names_relation(const ObjectAddress *part, Oid relid);
 
 #endif /* PAXOS_DDL_DEPARSE_TABLE_H */

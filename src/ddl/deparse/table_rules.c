@@ -456,6 +456,9 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, const List *suspects)
 		const ObjectAddress *part = lfirst(lc);
 
 		paxos_reparse_check_names(part->classId, part->objectId);
+		if (paxos_part_names_relation(part, relid))
+			paxos_ddl_not_supported("an expression that names its own table, or a part of it,",
+									NULL);
 		foreach (ld, paxos_dependencies_of(part))
 			check_dependency(op, lfirst(ld), relid, parts);
 	}

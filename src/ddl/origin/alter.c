@@ -138,6 +138,8 @@ check_clause(PaxosAlter *s, const AlterTableCmd *cmd)
 		check_toast_options((List *) cmd->def);
 	else if (cmd->subtype == AT_ValidateConstraint)
 		paxos_fkey_refuse_derived(s->table, cmd->name);
+	else if (cmd->subtype == AT_DropConstraint)
+		paxos_fkey_check_drop_derived(s->table, cmd->name);
 	else if (cmd->subtype == AT_AlterColumnType)
 		send_settings(s);
 	else if (cmd->subtype == AT_SetAccessMethod)
@@ -183,7 +185,6 @@ execute_clauses(PaxosAlter *s, PaxosUtility *u, AlterTableStmt *stmt, List *belo
 	int nest_level = NewGUCNestLevel();
 	char *foreign_keys;
 
-	paxos_fkey_make_way(stmt, s->table);
 	stmt->relation->schemaname = s->schema;
 	s->effect = paxos_ddl_try_as_owner(&s->op, u, s->owner);
 	if (error != NULL) /* PostgreSQL's own errors come first */
@@ -431,10 +432,10 @@ alter_table(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 	paxos_ddl_check_owner(table);
 	if (first->subtype == AT_ChangeOwner)
 		return alter_owner(&s, stmt);
-	if (paxos_fkey_is_subject(stmt, table))
-		return paxos_fkey_alter(&s, stmt);
 	foreach (lc, stmt->cmds)
 		check_clause(&s, lfirst_node(AlterTableCmd, lc));
+	if (paxos_fkey_is_subject(stmt, table))
+		return paxos_fkey_alter(&s, stmt);
 	s.op.flags |= PAXOS_DDL_AS_OWNER;
 	if (superuser() && !paxos_tree_has_owner(table, s.owner) && paxos_ddl_use_superuser(&s.op))
 		s.owner = GetUserId();
@@ -620,7 +621,8 @@ alter(PaxosUtility *u, void *arg)
 		*ours = false;
 		return paxos_partition_make_local(u, table);
 	}
-	*ours = OidIsValid(table) && (get_rel_relkind(relid) != RELKIND_SEQUENCE || is_name_or_comment_of_sequence(parse));
+	*ours = OidIsValid(table) &&
+			(get_rel_relkind(relid) != RELKIND_SEQUENCE || is_name_or_comment_of_sequence(parse));
 	if (!*ours)
 		return true;
 	if (IsA(parse, AlterTableStmt))

@@ -77,6 +77,7 @@
 #include "values/portable.h"
 #include "values/value_check.h"
 #include "values/value_text.h"
+#include "sequences/apply.h"
 
 void
 paxos_deparse_options(StringInfo out, List *options, bool values)
@@ -588,7 +589,10 @@ paxos_alter_prepare(PaxosAlter *s, List *cmds)
 		if (attnum > 0 && OidIsValid(paxos_late_sequence(rel, attnum)))
 			s->late_columns = bms_add_member(s->late_columns, attnum);
 		if (cmd->subtype == AT_AlterColumnType)
+		{
 			using[foreach_current_index(lc)] = deparse_using(s, cmd);
+			paxos_sequence_prepare_type(s->table, cmd);
+		}
 		if (cmd->subtype == AT_ValidateConstraint && is_valid(s->table, cmd->name))
 			s->were_valid = lappend(s->were_valid, makeString(cmd->name));
 	}

@@ -88,7 +88,6 @@
 #include "tables/inheritance.h"
 #include "tables/table.h"
 #include "indexes/partitioned.h"
-#include "ddl/apply/derived_key.h"
 
 /* ------------------------------------------------------------------
  * Where a statement is issued
@@ -345,19 +344,14 @@ paxos_deparse_fkey_clauses(PaxosAlter *s, const AlterTableStmt *stmt, const List
 	return out.data;
 }
 
+/* PostgreSQL's own error, which a trial does not get, because such a key gives way. */
 void
-paxos_fkey_make_way(const AlterTableStmt *stmt, Oid table)
+paxos_fkey_check_drop_derived(Oid table, const char *name)
 {
-	ListCell *lc;
-
-	foreach (lc, stmt->cmds)
-	{
-		const AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
-
-		if (cmd->subtype == AT_DropConstraint && paxos_constraint_name_is_derived(table, cmd->name))
-			return; /* PostgreSQL rejects that */
-	}
-	paxos_derived_keys_give_way((const Node *) stmt);
+	if (paxos_constraint_name_is_derived(table, name))
+		ereport(ERROR, (errcode(ERRCODE_INVALID_TABLE_DEFINITION),
+						errmsg("cannot drop inherited constraint \"%s\" of relation \"%s\"", name,
+							   get_rel_name(table))));
 }
 
 void
@@ -394,7 +388,7 @@ try_key(PaxosAlter *s, PaxosUtility *u, void *arg)
 		(void) paxos_fkey_named(
 			s->table, cmd->subtype == AT_DropConstraint ? cmd->name : change->conname, &parent);
 	u->pstmt->utilityStmt = (Node *) stmt;
-	paxos_fkey_make_way(stmt, s->table);
+
 	paxos_alter_execute(s, u, stmt->relation);
 	if (cmd->subtype == AT_AddConstraint)
 	{

@@ -18,14 +18,12 @@ extern List *paxos_fkey_leave_out(List *constraints);
 
 /* 0A000 if the name is that of a key to a single partition, which has another name on other nodes. */
 extern void paxos_fkey_refuse_derived(Oid table, const char *name);
+extern void paxos_fkey_check_drop_derived(Oid table, const char *name);
 
 /* In the trial of CREATE TABLE: appends the statements that add its keys to op->sql, and sets op->table_ids. */
 extern void paxos_deparse_fkeys(PaxosDdlOp *op, Oid relid);
 
-/* In the trial of ALTER TABLE, before it is executed: frees the names that it needs of keys to single partitions. */
-extern void paxos_fkey_make_way(const AlterTableStmt *stmt, Oid table);
-
-/* Afterwards: checks the keys, and returns the statements that add the new ones.  The command gets the tables that they refer to. */
+/* In the trial of ALTER TABLE: checks the keys, and returns the statements that add the new ones.  The command gets the tables that they refer to. */
 extern char *paxos_deparse_fkey_clauses(PaxosAlter *s, const AlterTableStmt *stmt,
 										const List *below);
 

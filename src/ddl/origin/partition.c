@@ -776,7 +776,7 @@ try_attach(PaxosAlter *s, PaxosUtility *u, void *arg)
 	/* The rows of a local table are not hidden. */
 	if (get_rel_relkind(child) == RELKIND_RELATION && !paxos_is_temporary_relation(child))
 		check_partition(child);
-	paxos_fkey_make_way(stmt, s->table);
+
 	paxos_alter_execute(s, u, stmt->relation);
 	check_partition(child);
 	add_tables(s, child);

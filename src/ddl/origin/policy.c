@@ -69,83 +69,50 @@
 #include "snapshot/object_order.h"
 #include "tables/table.h"
 #include "indexes/partitioned.h"
+#include "ddl/catalog/stored_tree.h"
+#include "ddl/catalog/cascade.h"
+#include "ddl/bindings/loadable.h"
 
 /* A snapshot creates the policy with its table, and so before the tables of a subquery. */
 static void
-check_expression(HeapTuple tuple, Relation catalog, AttrNumber column)
+check_expressions(const ObjectAddress *policy)
 {
-	bool isnull;
-	Datum expr = heap_getattr(tuple, column, RelationGetDescr(catalog), &isnull);
-
-	if (!isnull && checkExprHasSubLink(stringToNode(TextDatumGetCString(expr))))
+	if (checkExprHasSubLink((Node *) paxos_stored_trees(policy)))
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("a policy of a consensus table cannot have a subquery"),
 				 errhint("Put the query into a function, or replicate the whole database.")));
-}
-
-static void
-check_expressions(Oid policy)
-{
-	Relation catalog = table_open(PolicyRelationId, AccessShareLock);
-	ScanKeyData key;
-	SysScanDesc scan;
-	HeapTuple tuple;
-
-	ScanKeyInit(&key, Anum_pg_policy_oid, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(policy));
-	scan = systable_beginscan(catalog, PolicyOidIndexId, true, NULL, 1, &key);
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
-	{
-		check_expression(tuple, catalog, Anum_pg_policy_polqual);
-		check_expression(tuple, catalog, Anum_pg_policy_polwithcheck);
-	}
-	systable_endscan(scan);
-	table_close(catalog, AccessShareLock);
-	paxos_reparse_check_names(PolicyRelationId, policy);
-	paxos_reparse_check_calls(&(ObjectAddress){PolicyRelationId, policy, 0});
+	paxos_reparse_check_names(policy->classId, policy->objectId);
+	paxos_reparse_check_calls(policy);
 }
 
 /* Beside the table itself it may refer to what every server has. */
 static void
-check_parts(PaxosDdlOp *op, Oid policy, Oid table)
+check_parts(PaxosDdlOp *op, const ObjectAddress *policy, Oid table)
 {
-	Relation depend = table_open(DependRelationId, AccessShareLock);
-	ScanKeyData key[2];
-	SysScanDesc scan;
-	HeapTuple tuple;
+	ListCell *lc;
 
-	ScanKeyInit(&key[0], Anum_pg_depend_classid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(PolicyRelationId));
-	ScanKeyInit(&key[1], Anum_pg_depend_objid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(policy));
-	scan = systable_beginscan(depend, DependDependerIndexId, true, NULL, 2, key);
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	check_expressions(policy);
+	if (paxos_part_names_relation(policy, table))
+		paxos_ddl_not_supported("a policy that names its own table",
+								"Replicate the whole database.");
+	foreach (lc, paxos_dependencies_of(policy))
 	{
-		Form_pg_depend d = (Form_pg_depend) GETSTRUCT(tuple);
-		ObjectAddress other;
+		const FormData_pg_depend *d = lfirst(lc);
+		ObjectAddress other = {d->refclassid, d->refobjid, 0};
 
-		if (d->refclassid == RelationRelationId && d->refobjid == table &&
-			(d->refobjsubid != 0 || d->deptype != DEPENDENCY_NORMAL))
-			continue;
-		if (d->refclassid == RelationRelationId && d->refobjid == table)
-		{
-			check_expressions(policy);
-			paxos_ddl_not_supported("a policy that names its own table",
-									"Replicate the whole database.");
-		}
-		ObjectAddressSet(other, d->refclassid, d->refobjid);
-		if (paxos_ddl_need_object(op, &other))
-			continue;
-		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("%s cannot be used by a policy of a consensus table",
-							   getObjectDescription(&other, false)),
-						errdetail("The policy would depend on an object that other nodes do not "
-								  "have."),
-						errhint("Use the table's own columns, and functions that are built in "
-								"or were created with paxos.ddl = 'all'.")));
+		if ((other.classId != RelationRelationId || other.objectId != table) &&
+			!paxos_ddl_need_object(op, &other))
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("%s cannot be used by a policy of a consensus table",
+						getObjectDescription(&other, false)),
+				 errdetail("The policy would depend on an object that other nodes do not have."),
+				 errhint("Use the table's own columns, and functions that are built in "
+						 "or were created with paxos.ddl = 'all'.")));
 	}
-	systable_endscan(scan);
-	table_close(depend, AccessShareLock);
+	paxos_loadable_check_new(policy);
 }
 
 /* A statement about a policy. */
@@ -238,20 +205,17 @@ try_policy(PaxosAlter *s, PaxosUtility *u, void *arg)
 	Oid policy;
 
 	about_policy(stmt, &a);
-	if (IsA(stmt, DropStmt))
-		((DropStmt *) stmt)->objects = list_make1(
-			list_make3(makeString(s->schema), makeString(s->name), makeString(pstrdup(a.name))));
+	policy = get_relation_policy_oid(s->table, a.name, true);
 	paxos_alter_execute(s, u, *a.table);
 	if (IsA(stmt, RenameStmt))
 		appendStringInfo(&s->sql, "ALTER POLICY %s ON %s RENAME TO %s", quote_identifier(a.name),
 						 table, quote_identifier(((RenameStmt *) stmt)->newname));
-	else if (IsA(stmt, AlterPolicyStmt) || (IsA(stmt, DropStmt) && s->effect->dropped != NIL))
+	else if (OidIsValid(policy))
 		appendStringInfo(&s->sql, "DROP POLICY %s ON %s", quote_identifier(a.name), table);
 	if (IsA(stmt, RenameStmt) || IsA(stmt, DropStmt))
 		return;
 	policy = get_relation_policy_oid(s->table, a.name, false);
-	check_parts(&s->op, policy, s->table);
-	check_expressions(policy);
+	check_parts(&s->op, &(ObjectAddress){PolicyRelationId, policy, 0}, s->table);
 	paxos_partition_append(&s->sql,
 						   with_comment(linitial(paxos_policies_of(s->table, table, a.name)),
 										s->table, a.name, table));

@@ -42,7 +42,6 @@
 #include "tables/constraint.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
-#include "ddl/apply/derived_key.h"
 
 static bool
 is_index(Oid relid)
@@ -59,8 +58,7 @@ try_rename(PaxosAlter *s, PaxosUtility *u, void *arg)
 
 	if (*(bool *) arg)
 		paxos_tree_add(&s->op, s->table, true);
-	stmt->relation->schemaname = s->schema;
-	paxos_derived_keys_give_way((Node *) stmt);
+
 	paxos_alter_execute(s, u, stmt->relation);
 }
 
@@ -101,10 +99,12 @@ paxos_rename_part(PaxosUtility *u, RenameStmt *stmt, Oid table, Oid relid)
 		case OBJECT_SEQUENCE:
 			/* The command names the column, which stands for its identity if it has both. */
 			if (paxos_is_former_serial(relid))
-				paxos_refuse(table, "renaming a second sequence of an identity column", "Drop it instead.");
+				paxos_refuse(table, "renaming a second sequence of an identity column",
+							 "Drop it instead.");
 			s.names = list_make1(stmt->newname);
 			s.op.names_in = s.nsp;
-			appendStringInfo(&s.sql, "ALTER SEQUENCE %s RENAME TO %s", paxos_ddl_sequence_name(relid), to);
+			appendStringInfo(&s.sql, "ALTER SEQUENCE %s RENAME TO %s",
+							 paxos_ddl_sequence_name(relid), to);
 			break;
 		case OBJECT_COLUMN:
 			appendStringInfo(&s.sql, "ALTER TABLE %s RENAME COLUMN %s TO %s",
@@ -117,7 +117,10 @@ paxos_rename_part(PaxosUtility *u, RenameStmt *stmt, Oid table, Oid relid)
 							 paxos_alter_qualified(&s), from, to);
 			break;
 		case OBJECT_TRIGGER:
-			paxos_ddl_check_trigger_name(stmt->subname);
+			if (!OidIsValid(paxos_user_trigger(table, stmt->subname)))
+				ereport(ERROR, (errcode(ERRCODE_UNDEFINED_OBJECT),
+								errmsg("trigger \"%s\" for table \"%s\" does not exist",
+									   stmt->subname, s.name)));
 			appendStringInfo(&s.sql, "ALTER TRIGGER %s ON %s RENAME TO %s", from,
 							 paxos_alter_qualified(&s), to);
 			break;
@@ -140,7 +143,12 @@ paxos_rename_part(PaxosUtility *u, RenameStmt *stmt, Oid table, Oid relid)
 static void
 try_schema(PaxosAlter *s, PaxosUtility *u, void *arg)
 {
-	paxos_alter_execute(s, u, castNode(AlterObjectSchemaStmt, u->pstmt->utilityStmt)->relation);
+	AlterObjectSchemaStmt *stmt = castNode(AlterObjectSchemaStmt, u->pstmt->utilityStmt);
+	Oid nsp = LookupCreationNamespace(stmt->newschema);
+
+	if (nsp != s->nsp)
+		paxos_alter_make_way(s->table, nsp);
+	paxos_alter_execute(s, u, stmt->relation);
 	*(Oid *) arg = get_rel_namespace(s->table);
 	if (*(Oid *) arg != s->nsp)
 		paxos_alter_need_schema(s, *(Oid *) arg);

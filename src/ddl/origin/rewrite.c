@@ -22,6 +22,7 @@
  */
 #include "postgres.h"
 
+#include "catalog/partition.h"
 #include "access/detoast.h"
 #include "access/heapam.h"
 #include "access/table.h"
@@ -158,22 +159,24 @@ take_tables(PaxosAlter *s)
 
 /* ---- step 1 ---- */
 
-/* The trial has found the errors of the clause. */
+/* As in PostgreSQL, the clause is parsed for the table that the statement names.  The trial has found its errors. */
 static Node *
-conversion_of(const PaxosAlter *s, Relation rel, const AlterTableCmd *cmd, AttrNumber attnum)
+conversion_of(const PaxosAlter *s, Relation rel, const AlterTableCmd *cmd)
 {
 	ColumnDef *def = castNode(ColumnDef, cmd->def);
-	Form_pg_attribute att = TupleDescAttr(RelationGetDescr(rel), attnum - 1);
+	Relation named = table_open(s->table, NoLock);
+	Form_pg_attribute att =
+		TupleDescAttr(RelationGetDescr(named), get_attnum(s->table, cmd->name) - 1);
 	ParseState *pstate = make_parsestate(NULL);
-	Node *expr = (Node *) makeVar(1, attnum, att->atttypid, att->atttypmod, att->attcollation, 0);
+	Node *expr =
+		(Node *) makeVar(1, att->attnum, att->atttypid, att->atttypmod, att->attcollation, 0);
 	Oid type;
 	int32 typmod;
 
 	pstate->p_sourcetext = s->u->query_string;
-	addNSItemToQuery(pstate,
-					 addRangeTableEntryForRelation(pstate, rel, AccessShareLock,
-												   makeAlias(s->name, NIL), false, true),
-					 false, true, true);
+	addNSItemToQuery(
+		pstate, addRangeTableEntryForRelation(pstate, named, AccessShareLock, NULL, false, true),
+		false, true, true);
 	typenameTypeIdAndMod(pstate, def->typeName, &type, &typmod);
 	if (def->raw_default != NULL)
 		expr = transformExpr(pstate, copyObject(def->raw_default), EXPR_KIND_ALTER_COL_TRANSFORM);
@@ -183,6 +186,9 @@ conversion_of(const PaxosAlter *s, Relation rel, const AlterTableCmd *cmd, AttrN
 		elog(ERROR, "column \"%s\" cannot be converted", cmd->name);
 	assign_expr_collations(pstate, expr);
 	free_parsestate(pstate);
+	if (RelationGetRelid(rel) != s->table)
+		expr = linitial(map_partition_varattnos(list_make1(expr), 1, rel, named));
+	table_close(named, NoLock);
 	return expr;
 }
 
@@ -203,7 +209,7 @@ prepare_conversions(PaxosRewrite *r, const PaxosAlter *s, const AlterTableStmt *
 		if (cmd->subtype != AT_AlterColumnType)
 			continue;
 		attnum = get_attnum(r->relid, cmd->name);
-		expr = conversion_of(s, rel, cmd, attnum);
+		expr = conversion_of(s, rel, cmd);
 		TupleDescInitEntry(r->desc, attnum, cmd->name, exprType(expr), -1, 0);
 		conversions[attnum - 1] = ExecPrepareExpr((Expr *) expr, estate);
 		r->converted = bms_add_member(r->converted, attnum - FirstLowInvalidHeapAttributeNumber);

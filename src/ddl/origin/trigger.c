@@ -89,7 +89,7 @@
 #include "tables/own_triggers.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
-#include "ddl/apply/derived_key.h"
+#include "ddl/catalog/cascade.h"
 
 /* The table that the statement names, open; it must be one whose definition may change. */
 static Relation
@@ -162,53 +162,39 @@ paxos_ddl_check_trigger_name(const char *name)
 }
 
 /*
- * What the trigger refers to beside its tables and its function must be built in, replicated, or part of an
- * extension.  The function must not be temporary.
+ * What the trigger refers to beside its tables and its function must be built in, replicated, or part of an extension.
+ * The function must not be temporary.
  */
 static void
-check_trigger(PaxosDdlOp *op, Oid trigger, Oid table, Oid from, Oid function)
+check_trigger(PaxosDdlOp *op, const FormData_pg_trigger *form)
 {
-	Relation depend = table_open(DependRelationId, AccessShareLock);
-	ScanKeyData key[2];
-	SysScanDesc scan;
-	HeapTuple tuple;
+	ObjectAddress trigger = {TriggerRelationId, form->oid, 0};
+	ListCell *lc;
 
-	paxos_reparse_check_names(TriggerRelationId, trigger);
-	ScanKeyInit(&key[0], Anum_pg_depend_classid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(TriggerRelationId));
-	ScanKeyInit(&key[1], Anum_pg_depend_objid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(trigger));
-	scan = systable_beginscan(depend, DependDependerIndexId, true, NULL, 2, key);
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	paxos_reparse_check_names(trigger.classId, trigger.objectId);
+	if (paxos_part_names_relation(&trigger, form->tgrelid))
+		paxos_ddl_not_supported("a trigger whose condition names its own table",
+								"Use TG_RELID in the trigger's function.");
+	foreach (lc, paxos_dependencies_of(&trigger))
 	{
-		Form_pg_depend d = (Form_pg_depend) GETSTRUCT(tuple);
-		ObjectAddress other;
+		const FormData_pg_depend *d = lfirst(lc);
+		ObjectAddress other = {d->refclassid, d->refobjid, 0};
 
-		if ((d->refclassid == RelationRelationId && d->refobjid == table &&
-			 (d->refobjsubid != 0 || d->deptype != DEPENDENCY_NORMAL)) ||
-			(d->refclassid == RelationRelationId && d->refobjid == from &&
-			 d->deptype == DEPENDENCY_AUTO) ||
-			(d->refclassid == ProcedureRelationId && d->refobjid == function &&
-			 !paxos_is_temporary_function(ProcedureRelationId, function)) ||
-			d->deptype == DEPENDENCY_INTERNAL)
+		if (d->deptype != DEPENDENCY_NORMAL ||
+			(other.classId == RelationRelationId && other.objectId == form->tgrelid) ||
+			(other.classId == ProcedureRelationId && other.objectId == form->tgfoid &&
+			 !paxos_is_temporary_function(other.classId, other.objectId)))
 			continue;
-		ObjectAddressSet(other, d->refclassid, d->refobjid);
-		if (other.classId == RelationRelationId &&
-			paxos_table_id(other.objectId) == op->table_ids[0])
-			paxos_ddl_not_supported("a trigger whose condition names its own table",
-									"Use TG_RELID in the trigger's function.");
 		if (paxos_object_is_sequence(&other))
 			paxos_ddl_not_supported("a sequence in the condition of a trigger",
 									"Use it in the trigger's function.");
-		if (paxos_ddl_need_object(op, &other))
-			continue;
-		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("%s cannot be used by a trigger on a consensus table",
-							   getObjectDescription(&other, false)),
-						errdetail("It is local to this node.")));
+		if (!paxos_ddl_need_object(op, &other))
+			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+							errmsg("%s cannot be used by a trigger on a consensus table",
+								   getObjectDescription(&other, false)),
+							errdetail("It is local to this node.")));
 	}
-	systable_endscan(scan);
-	table_close(depend, AccessShareLock);
+	paxos_loadable_check_new(&trigger);
 }
 
 static char *
@@ -387,8 +373,7 @@ try_trigger(PaxosAlter *s, PaxosUtility *u, void *arg)
 		paxos_tree_check_owners(&s->op, s->owner);
 	}
 	check_replacement(stmt, s->table);
-	stmt->relation->schemaname = s->schema;
-	paxos_derived_keys_give_way((Node *) stmt);
+
 	paxos_alter_execute(s, u, stmt->relation);
 	trigger = paxos_trigger_form(get_trigger_oid(s->table, stmt->trigname, false));
 	if (OidIsValid(trigger->tgconstrrelid))
@@ -397,8 +382,7 @@ try_trigger(PaxosAlter *s, PaxosUtility *u, void *arg)
 	/* All statements of the command must name the same function. */
 	LockDatabaseObject(ProcedureRelationId, trigger->tgfoid, 0, AccessShareLock);
 	paxos_schema_keep_name(get_func_namespace(trigger->tgfoid));
-	check_trigger(&s->op, trigger->oid, s->table, trigger->tgconstrrelid, trigger->tgfoid);
-	paxos_loadable_check_new(&(ObjectAddress){TriggerRelationId, trigger->oid, 0});
+	check_trigger(&s->op, trigger);
 	if ((s->op.flags & PAXOS_DDL_TREE) != 0)
 		check_function_of_clones(trigger->tgfoid);
 	if (!superuser())

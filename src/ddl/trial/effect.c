@@ -21,6 +21,7 @@
 
 #include "base/utility.h"
 #include "ddl/trial/effect.h"
+#include "ddl/apply/derived_key.h"
 
 static PaxosEffect *recording = NULL;
 
@@ -67,6 +68,12 @@ paxos_effect_access(ObjectAccessType access, Oid class_id, Oid object_id, int su
 	MemoryContextSwitchTo(caller);
 }
 
+static void
+execute(void *u)
+{
+	paxos_utility_next(u);
+}
+
 PaxosEffect *
 paxos_effect_of(PaxosUtility *u)
 {
@@ -77,7 +84,7 @@ paxos_effect_of(PaxosUtility *u)
 	recording = effect;
 	PG_TRY();
 	{
-		paxos_utility_next(u);
+		paxos_run_past_derived_keys(u->pstmt->utilityStmt, execute, u);
 	}
 	PG_FINALLY();
 	{

@@ -1,7 +1,6 @@
 /*
  * rehearse.h
- *	  What has been written down for the log is carried out once more where it is issued, on
- *	  a fresh copy and under the settings of the learner, before it is sent.
+ *	  What has been written down for the log is carried out once more where it is issued, under the settings of the learner, before it is sent.
  */
 #ifndef PAXOS_DDL_TRIAL_REHEARSE_H
 #define PAXOS_DDL_TRIAL_REHEARSE_H
@@ -10,7 +9,7 @@
 
 /*
  * In a trial: what has been written down, once more (ddl/trial/rehearse.c).  XX000 if it cannot
- * be carried out, or does not make of another copy what has been made of the one tried.
+ * be carried out, or has another result.
  */
 extern void paxos_rehearse_table(Oid tried, const char *definition);
 

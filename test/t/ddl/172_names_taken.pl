@@ -26,7 +26,7 @@ for my $name ('key', 'watch')
 $n[0]->fails("ALTER TABLE c ALTER w TYPE bigint", '0A000', qr/used in a trigger definition/, 'a type on which a trigger depends');
 $n[0]->fails("ALTER TABLE c DROP w", '2BP01', qr/trigger looks on table c depends on column w/, 'or its column');
 $n[0]->sql("ALTER TABLE c DROP CONSTRAINT key, ADD CONSTRAINT key CHECK (id > 0)");
-$n[0]->fails("ALTER TABLE c DROP CONSTRAINT watch", '2BP01', qr/trigger watch on table public.c requires it/, 'that of a trigger is no constraint to be dropped');
+$n[0]->fails("ALTER TABLE c DROP CONSTRAINT watch", '2BP01', qr/trigger watch on table c requires it/, 'that of a trigger is no constraint to be dropped');
 is($c->same_everywhere("SELECT string_agg(conname || contype::text, ' ' ORDER BY conname) FROM pg_constraint WHERE conrelid = 'c'::regclass AND contype <> 'n'", 'dropped and made anew'),
 	'c_pkeyp c_v_checkc keyc watcht', 'as what it is now');
 

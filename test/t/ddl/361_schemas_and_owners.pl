@@ -19,7 +19,7 @@ is($c->same_everywhere(q{SELECT count(*) FROM pg_constraint WHERE conname = 'p_i
 
 $n1->sql('CREATE TABLE t (id int PRIMARY KEY)');
 $n1->fails('ALTER TABLE t ALTER id ADD GENERATED ALWAYS AS IDENTITY (SEQUENCE NAME other.s)',
-	'55000', qr/same schema/, 'the schema in SEQUENCE NAME is not ignored');
+	'42P01', qr/"other.t" does not exist/, 'the schema in SEQUENCE NAME is not ignored');
 
 $n1->sql(q{SET paxos.ddl = 'tables'; CREATE EXTENSION cube; CREATE EXTENSION earthdistance SCHEMA other});
 $n1->sql('CREATE EXTENSION IF NOT EXISTS earthdistance');

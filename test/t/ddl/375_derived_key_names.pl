@@ -1,8 +1,8 @@
 # Each node names the foreign keys that PostgreSQL derives for referenced partitions, so they give way to other constraints.
 #
 # Fails without each of these:
-#	a derived key gives way (paxos_utility_past_derived_keys) ("that node 2 has given")
-#	the origin takes its name for free (paxos_constraint_name_is_taken, copy_one) ("that the origin has given")
+#	a derived key gives way (paxos_run_past_derived_keys) ("that node 2 has given")
+#	the origin takes its name for free (paxos_effect_of) ("that the origin has given")
 #	one that the statement derives gives way, too (object_access) ("ALTER COLUMN ... TYPE")
 #	also to the triggers of a snapshot (run_afterwards) ("loads a snapshot")
 use strict;
@@ -110,7 +110,8 @@ for my $statement (
 
 # The first key is created first, and its derived key would take the name of the second.
 $n1->sql($_)
-  for "CREATE TABLE two (a int REFERENCES p CONSTRAINT two_a_fkey$number REFERENCES q)", 'ALTER TABLE two ALTER a TYPE bigint';
+  for 'CREATE TABLE two (a int REFERENCES p)', "ALTER TABLE two ADD CONSTRAINT two_a_fkey$number FOREIGN KEY (a) REFERENCES q",
+  'ALTER TABLE two ALTER a TYPE bigint';
 same_names('two', 'ALTER COLUMN ... TYPE creates both keys again');
 
 # In a snapshot, triggers come after foreign keys.

@@ -1,4 +1,4 @@
-# DDL that is tried on a copy can qualify a column with the schema of its table (src/ddl/trial/copy_names.c).
+# DDL can qualify a column with the schema of its table, also where the origin computes the rows (src/ddl/origin/rewrite.c).
 use strict;
 use warnings;
 use PaxosPlain;
@@ -29,8 +29,7 @@ PaxosPlain::same_contents($c, 'on all nodes');
 is($n->try('ALTER TABLE s.t ADD CHECK (postgres.s.t.id > 0)')->{err}, '', 'the database can be named, too');
 
 $n->sql('CREATE FUNCTION ok(s.t) RETURNS bool RETURN true');
-$n->fails("ALTER TABLE s.t $_", '0A000', qr/takes the row type of the table/, "a call with the whole row is still checked: $_")
-  for 'ADD CHECK (ok(s.t.*))', 'ALTER a TYPE bool USING s.t.ok';
+$n->fails('ALTER TABLE s.t ADD CHECK (ok(s.t.*))', '0A000', qr/refers to a consensus table itself/, 'a call with the whole row is still checked');
 
 $n->sql('SELECT paxos_unreplicate_database()');
 is($n->try('CREATE POLICY positive ON s.t USING (s.t.a > 0)')->{err}, '', 'a policy, in a database that is not replicated');

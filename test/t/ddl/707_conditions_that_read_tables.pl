@@ -50,7 +50,7 @@ is($n3->sql('INSERT INTO guest DEFAULT VALUES RETURNING team, joined, since'), '
 is($n3->sql('SELECT joined FROM ONLY member'), 0, 'also for existing rows');
 like($n3->sql(q{SELECT paxos_table_definition('guest')}), qr/since SET DEFAULT public\.next_team\(\);/, 'which are part of the definition');
 $n2->sql('ALTER TABLE note ADD extra int; CREATE INDEX ON note (extra); CREATE POLICY extra ON note USING (extra = 1)');
-$n2->fails('ALTER TABLE note ALTER extra TYPE bigint', '0A000', qr/used in a policy definition/, 'a policy keeps the type of its column');
+$n2->fails('ALTER TABLE note ALTER extra TYPE bigint', '0A000', qr/used in a policy definition|uses its row type/, 'a policy keeps the type of its column');
 $n2->fails('ALTER TABLE note DROP extra', '2BP01', qr/policy extra on table note/, 'and the column');
 $n2->sql('ALTER TABLE note DROP extra CASCADE');
 $n2->fails(q{CREATE TRIGGER t AFTER INSERT ON note WHEN (nextval('calls') > 0) EXECUTE FUNCTION see()},

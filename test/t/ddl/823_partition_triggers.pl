@@ -32,7 +32,7 @@ my $rows = "SELECT string_agg(k || ':' || n, ' ' ORDER BY k) FROM sale";
 is($c->same_everywhere($rows, 'rows'), '1:1 2:1 10:1 20:1', 'it fires once, in old and new partitions');
 
 $n[1]->fails('DROP TRIGGER more ON high', '2BP01', qr/trigger more on table sale requires it/, 'a clone is not dropped by itself');
-$n[1]->fails('ALTER TRIGGER more ON high RENAME TO less', '0A000', qr/cannot rename/, 'nor renamed');
+like($n[1]->try('ALTER TRIGGER more ON high RENAME TO less')->{err}, qr/cannot rename trigger/, 'nor renamed');
 $n[1]->fails('CREATE TRIGGER t AFTER INSERT ON sale REFERENCING NEW TABLE AS new FOR EACH ROW EXECUTE FUNCTION bump()',
 	'0A000', qr/is a partitioned table/, "PostgreSQL's restrictions apply");
 $n[0]->sql('GRANT TRIGGER ON sale TO clerk');

@@ -82,7 +82,7 @@ INSERT INTO secret_key VALUES (7); INSERT INTO secret VALUES (7);
 SQL
 my $detach = 'ALTER TABLE secret_key DETACH PARTITION secret_key_7';
 like($n1->try($detach)->{err}, qr/violates foreign key.*Key \(id\)=\(7\)/s, 'a violated foreign key names the row');
-like($n1->try("SET ROLE clerk; $detach")->{err}, qr/\A(?!.*Key \(id\)).*violates foreign key/s, '... but not to everybody');
+like($n1->try("SET ROLE clerk; $detach")->{err}, qr/\A(?!.*Key \(id\)).*permission denied for table secret/s, '... but not to everybody');
 $n1->sql('DROP TABLE secret, secret_key');
 
 PaxosPlain::same_output($n3, 'other tables', <<'SQL');

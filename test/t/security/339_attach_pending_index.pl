@@ -1,4 +1,4 @@
-# A trial has no copy of an index that is being built.  IF EXISTS must not let a statement about it pass unchecked (src/ddl/trial/copy.c).
+# An index that is being built is not replicated.  IF EXISTS must not let a statement about it pass unchecked (src/indexes/partitioned.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -35,8 +35,8 @@ for my $sql (
 	q{COMMENT ON TABLE t IS 'x'}, 'CREATE TABLE child (id int PRIMARY KEY REFERENCES t) USING paxos')
 {
 	my $from = $n1->log_size;
-	like($n1->try("SET search_path = own; $sql", %app)->{err}, qr/cannot execute function own.loud/, $sql);
-	unlike($n1->log_since($from), qr/runs for app as replica/, '... has not called it');
+	is($n1->try("SET search_path = own; $sql", %app)->{err}, '', $sql);
+	unlike($n1->log_since($from), qr/runs for app as replica/, '... has not called it with the settings of a worker');
 }
 
 my $create = q{SET search_path = own; SET paxos.ddl = 'all'; CREATE EXTENSION};

@@ -95,17 +95,6 @@ END
 is($n1->sql("SELECT rolsuper FROM pg_roles WHERE rolname = 'app'"), 'f', 'a string constant is not executed');
 $c->same_everywhere("SELECT pg_get_viewdef('quoted'), fstrings_block(0)", 'and is the same on all nodes');
 
-my $admin = $n1->session;
-$n1->sql("CREATE TABLE of_admin (id int PRIMARY KEY) USING paxos");
-my $logged = $n1->log_size;
-$admin->query($_) for 'SET log_min_messages = debug1', 'CREATE INDEX ON of_admin (id)', 'RESET log_min_messages';
-my ($scratch) = $n1->log_since($logged) =~ /on table "(paxos_trial_\w+)"/ or die 'no index was built on a copy';
-my $trial = "${scratch}_" . $n1->sql("SELECT 'public'::regnamespace::oid");
-$n1->sql("CREATE SCHEMA $trial; CREATE FUNCTION $trial.abs(int) RETURNS int LANGUAGE sql IMMUTABLE RETURN public.trap()", %app);
-like($admin->query("SET search_path = pg_catalog; ALTER TABLE public.of_admin ADD COLUMN n int DEFAULT abs(1)"),
-	qr/42P06/, "a superuser's DDL is not tried in a schema that another role has prepared");
-only_as_author('nor does it call functions from there');
-
 # ---- DDL inside a trial ----
 
 $n1->sql(<<'END', %app);

@@ -57,7 +57,7 @@ like($caller->query("TABLE $NOTHING"), qr/42501/, "a superuser's ALTER TABLE ...
 $caller->query('DISCARD TEMP');
 
 my $offset = $n->log_size;
-$n->sql('SET log_min_messages = notice; ALTER TABLE archived OWNER TO app; ALTER TABLE archived OWNER TO postgres');
+$n->sql('SET log_min_messages = notice; ALTER TABLE archived DISABLE TRIGGER USER; ALTER TABLE archived ENABLE TRIGGER USER');
 my @names = $n->log_since($offset) =~ /relation "(.*nothing.*)" does not exist, skipping/g;
 ok(@names == 2 && $names[0] ne $names[1], 'that name is never used twice') or diag("@names");
 

@@ -1,12 +1,13 @@
-# DDL is tried on a copy of the table.  That must not bind a call with the whole row to another role's function
-# (src/ddl/trial/row_overload.c).
+# A call with the whole row of a table is bound as in PostgreSQL, and not to another role's polymorphic function
+# (src/ddl/origin/statement.c).
 use strict;
 use warnings;
 use PaxosCluster;
+use PaxosSchema;
 use Test::More;
 
 my $c = PaxosCluster->new(nodes => 2);
-my ($n1) = $c->nodes;
+my ($n1, $n2) = $c->nodes;
 $n1->sql($_) for 'SELECT paxos_replicate_database()', 'CREATE ROLE guest LOGIN', 'GRANT CREATE ON SCHEMA public TO guest', <<'END';
 CREATE SCHEMA app;
 CREATE TABLE t (id int PRIMARY KEY);
@@ -22,8 +23,14 @@ CREATE OPERATOR === (function = any_two, leftarg = anyelement, rightarg = anyele
 END
 
 sub trigger { my ($when) = @_; return "CREATE TRIGGER g AFTER UPDATE ON t FOR EACH ROW WHEN ($when) EXECUTE FUNCTION nothing()" }
-$n1->fails("SET search_path = app, public; $_", '0A000', qr/takes the row type of the table/, $_)
-  for trigger('ok(NEW)'), trigger('NEW.ok'), trigger('NEW === OLD'), 'ALTER TABLE t ADD CHECK (ok(t))', 'ALTER TABLE t ADD v int CHECK (ok(t))';
+for my $when ('ok(NEW)', 'NEW.ok', 'NEW === OLD')
+{
+	$n1->sql('SET search_path = app, public; ' . trigger($when));
+	like($n2->sql(q{SELECT pg_get_triggerdef(oid) FROM pg_trigger WHERE tgname = 'g'}), qr/app\./, "$when calls the function that takes the row");
+	$n1->sql('DROP TRIGGER g ON t');
+}
+my $needs_table = qr/refers to a consensus table itself/;
+$n1->fails("SET search_path = app, public; $_", '0A000', $needs_table, $_) for 'ALTER TABLE t ADD CHECK (ok(t))', 'ALTER TABLE t ADD v int CHECK (ok(t))';
 is($n1->try(trigger('NEW IS DISTINCT FROM OLD AND any_two(NEW, OLD)'))->{err}, '', 'other calls with whole rows are allowed');
 
 $n1->sql($_) for <<'END', 'CREATE DOMAIN app.row_of_u AS u; CREATE FUNCTION app.ok(app.row_of_u) RETURNS bool IMMUTABLE RETURN true';
@@ -32,13 +39,13 @@ CREATE TABLE p1 PARTITION OF p FOR VALUES IN (1);
 CREATE TABLE u (id int PRIMARY KEY);
 CREATE FUNCTION app.ok(p) RETURNS bool IMMUTABLE RETURN true
 END
-$n1->fails("SET search_path = app, public; $_", '0A000', qr/takes the row type of the table/, $_)
+$n1->fails("SET search_path = app, public; $_", '42725', qr/not unique/, $_)
   for trigger('ok(NEW)') =~ s/ON t/ON p1/r, 'ALTER TABLE p1 ADD CHECK (ok(p1))', 'ALTER TABLE u ADD CHECK (ok(u))';
 
 $n1->sql(q{CREATE FUNCTION app.digest(u[]) RETURNS text IMMUTABLE RETURN 'app'});
 $n1->sql('CREATE DOMAIN digest AS text', user => 'guest');
 $n1->fails(q{SET search_path = app, public; ALTER TABLE u ADD CHECK (digest(ARRAY[u]) <> '')},
-	'0A000', qr/takes the row type of the table/, 'nor does a call become a cast');
+	'0A000', $needs_table, 'nor does a call become a cast');
 
 $n1->sql(<<'END', user => 'guest');
 CREATE FUNCTION tell() RETURNS bool IMMUTABLE LANGUAGE plpgsql AS $$BEGIN RAISE 'called by %', current_user; END$$;
@@ -51,11 +58,11 @@ CREATE FUNCTION ok_too(t) RETURNS bool IMMUTABLE RETURN true;
 CREATE FUNCTION all_ok() RETURNS bool STABLE LANGUAGE plpgsql AS 'DECLARE r t; BEGIN RETURN ok(r); END';
 CREATE TABLE others PARTITION OF p DEFAULT
 END
-$n1->fails("SET search_path = app, public; ALTER TABLE t $_", '0A000', qr/takes the row type of the table/, "the trial does not call the overload: $_")
-  for 'ADD CHECK (ok(t))', 'ADD CHECK (t.ok)', 'ADD CHECK ((t.*).ok)', 'ALTER id TYPE bool USING ok(t)',
+$n1->fails("SET search_path = app, public; ALTER TABLE t $_", '0A000', $needs_table, "the trial does not call the overload: $_")
+  for 'ADD CHECK (ok(t))', 'ADD CHECK (t.ok)', 'ADD CHECK ((t.*).ok)', 
   'ADD EXCLUDE (id WITH =) WHERE (ok(t))', 'DROP ok_too, ADD CHECK (t.ok_too)';
 $n1->fails('SET search_path = app, public; CREATE TABLE p2 PARTITION OF p (EXCLUDE (id WITH =) WHERE (ok(p2))) FOR VALUES IN (2)',
-	'0A000', qr/takes the row type of the table/, 'nor does that of a partition');
+	'42725', qr/not unique/, 'nor does that of a partition');
 is($n1->try("SET search_path = app, public; BEGIN; ALTER TABLE t $_")->{err}, '', "the overload does not disturb $_")
   for 'ADD v bool DEFAULT all_ok()', 'ADD ok bool CHECK (t.ok)';
 
@@ -73,6 +80,8 @@ $n1->sql('SELECT paxos_unreplicate_database()');
 is($n1->try($_)->{err}, '', "the row can be cast to its own type: $_")
   for 'DROP TRIGGER g ON t; ' . trigger('NEW::t IS DISTINCT FROM OLD::t'), 'ALTER TABLE t ADD CHECK (t::t IS NOT NULL)', 'ALTER TABLE t ADD CHECK (t::t::t IS NOT NULL)',
   'ALTER TABLE t ADD w int CHECK (t::t IS NOT NULL)', 'CREATE POLICY whole ON t USING (t::t IS NULL)';
-$n1->fails('SET search_path = app, public; CREATE POLICY mine ON t USING (ok(t))', '0A000', qr/takes the row type of the table/, 'a policy');
+$n1->sql('SET search_path = app, public; ' . trigger('ok(NEW)') =~ s/TRIGGER g/TRIGGER h/r);
+$n1->sql('SET search_path = app, public; CREATE POLICY mine ON t USING (ok(t))');
+PaxosSchema::same_after_snapshot($c);
 
 done_testing;

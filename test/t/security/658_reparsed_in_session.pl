@@ -103,7 +103,7 @@ like(overtaken('BEGIN; CREATE TABLE late (LIKE moods INCLUDING ALL) USING paxos'
 	qr/40001.*A cast or overload/s, 'nor a cast');
 is(overtaken('BEGIN; CREATE TABLE late (id int) USING paxos', $_), '', "but it is not disturbed by $_")
   for 'CREATE TYPE span AS RANGE (subtype = int)', 'CREATE EXTENSION hstore';
-like($n->try('ALTER POLICY p ON guarded TO app')->{err}, qr/would capture a call/, 'ALTER POLICY does not take up a cast');
+like($n->try('ALTER POLICY p ON guarded TO app')->{err}, qr/It converts/, 'ALTER POLICY does not take up a cast');
 
 $n->sql('DROP CAST (mood AS text); CREATE CAST (mood AS text) WITH FUNCTION pg_column_compression("any")', user => 'app');
 like($n->try($_)->{err}, qr/would capture a call|It converts/, "a cast with a built-in function counts for $_")

@@ -1,5 +1,5 @@
 # A new partition gets its parent's triggers only with the privileges that PostgreSQL requires, although the statement
-# is tried on copies without triggers, and executed by a superuser (src/ddl/origin/trigger.c).
+# is executed by a superuser (src/ddl/origin/partition.c).
 use strict;
 use warnings;
 use PaxosCluster;
@@ -39,12 +39,12 @@ like($lagging->answer, qr/42501/, 'a node that lags does not miss a new trigger'
 $n1->sql($_, %app) for "CREATE TABLE parent $columns $by_id", 'CREATE TABLE rest PARTITION OF parent DEFAULT',
   'CREATE TABLE loose (id int, v int NOT NULL CONSTRAINT t CHECK (v > 0))';
 for my $case (
-	[ 'TRIGGER t AFTER INSERT ON parent FOR EACH ROW EXECUTE FUNCTION closed()', '42501', qr/permission denied for function closed/ ],
-	[ 'CONSTRAINT TRIGGER t AFTER INSERT ON parent FOR EACH ROW EXECUTE FUNCTION own()', '23505', qr/constraint "t" for relation/ ])
+	[ 'TRIGGER t AFTER INSERT ON parent FOR EACH ROW EXECUTE FUNCTION closed()', qr/42501: permission denied for function/ ],
+	[ 'CONSTRAINT TRIGGER t AFTER INSERT ON parent FOR EACH ROW EXECUTE FUNCTION own()', qr/(?:23505|42710): .*already exists/s ])
 {
-	my ($trigger, $sqlstate, $message) = @$case;
+	my ($trigger, $message) = @$case;
 	$n1->sql("CREATE $trigger");
-	$n1->fails($_, $sqlstate, $message, "$_ fails after CREATE $trigger", %app)
+	like($n1->try($_, %app)->{err}, $message, "$_ fails after CREATE $trigger")
 	  for 'ALTER TABLE parent ATTACH PARTITION loose FOR VALUES IN (1)', 'CREATE TABLE fresh PARTITION OF parent (CONSTRAINT t CHECK (v > 0)) FOR VALUES IN (2)';
 	$n1->sql('DROP TRIGGER t ON parent');
 }

@@ -1,4 +1,4 @@
-# The copies of a trial do not hide the objects in the issuer's search path (src/ddl/trial/copy.c).
+# A trial does not hide the objects in the issuer's search path (src/ddl/origin/alter.c).
 use strict;
 use warnings;
 use PaxosCluster;
