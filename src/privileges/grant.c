@@ -144,12 +144,13 @@ try_grant(PaxosUtility *u, bool repeatable)
 static const GrantStmt *
 as_sent_for(const GrantStmt *stmt, Oid relid)
 {
-	GrantStmt *copy;
+	GrantStmt *copy = makeNode(GrantStmt);
 	ListCell *lc;
 
+	*copy = *stmt;
+	copy->privileges = list_copy(stmt->privileges);
 	if (get_rel_relkind(relid) != RELKIND_SEQUENCE || stmt->privileges == NIL)
-		return stmt;
-	copy = copyObjectImpl(stmt);
+		return copy;
 	foreach (lc, copy->privileges)
 	{
 		const AccessPriv *privilege = lfirst_node(AccessPriv, lc);
