@@ -47,15 +47,10 @@ my @KNOWN = (
 	[ qr/ADD COLUMN .* DEFAULT/, qr/22001 value too long/ ],    # even if there are no rows
 
 	[ qr/^(?:ALTER|CREATE)/, qr/(?:22000|23502) the rows of table .* do not allow/, $ERROR_OF_ROWS ],
-	[ qr/USING INDEX/, qr/42704 index .* does not exist/, qr/55000|42809/ ],
-	[ qr/^ALTER TRIGGER/, qr/0A000 cannot rename trigger/, qr/XX000/ ],
 
 	# The statement has two faults, and each side reports another.
 	[ qr/^(?:ALTER|CREATE|DROP)/, qr/ERROR (?:0A|2B|3F|42|55)/, qr/42501|55006/ ],
-	[ qr/^CREATE/, qr/42501/, qr/42P07|3F000/ ],
-	[ qr/PARTITION/, qr/ERROR (?:0A|42)/, qr/42P17/ ],
 	[ qr/^INSERT .*\), \(/, qr/ERROR 2[23]/, qr/^2[23]/ ],
-	[ qr/ TYPE /, qr/0A000 cannot alter type of a column used (?:by|in a )/, qr/^(?:2|42)/ ],
 	[ qr/^ALTER TABLE .*, (?:ADD|ALTER|DROP|VALIDATE) /, qr/ERROR (?:0A|2|42|55)/, qr/^(?:0A|2|42|55)/ ],
 );
 
