@@ -54,6 +54,7 @@
 #include "hooks/unplanned_calls.h"
 #include "indexes/build.h"
 #include "indexes/builder.h"
+#include "indexes/entry.h"
 #include "indexes/reindex.h"
 #include "keyed/plan.h"
 #include "large_objects/statement.h"
@@ -321,12 +322,18 @@ static PaxosAccessHandler *const access_chain[] = {
 
 /* Then these, if an object is created, altered or dropped. */
 static PaxosAccessHandler *const change_chain[] = {
-	paxos_own_access_check_trigger, paxos_explicit_operators_access,
-	paxos_journal_drop_access,      paxos_cascade_access,
-	paxos_subject_access,           paxos_effect_access,
-	paxos_reindex_access,           paxos_subscribed_access,
+	paxos_own_access_check_trigger,
+	paxos_explicit_operators_access,
+	paxos_journal_drop_access,
+	paxos_cascade_access,
+	paxos_subject_access,
+	paxos_effect_access,
+	paxos_reindex_access,
+	paxos_subscribed_access,
+	paxos_index_entry_access,
 	paxos_index_builder_access, /* from here on, a handler can make the new object visible */
-	paxos_index_build_access,       paxos_derived_key_access,
+	paxos_index_build_access,
+	paxos_derived_key_access,
 };
 
 static void

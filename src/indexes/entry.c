@@ -208,12 +208,22 @@ build_entry(Relation index, ItemPointer tid, Datum *values, bool *isnull, bool a
 
 /*
  * GiST splits its sorted pages after the last key, and BRIN writes its last summary.  No hook sees the end of a build, so
- * the note on errors stays until the next one, or the end of the statement (ddl/apply/statement.c).
+ * the note on errors stays until the next one, the next new object, or the end of the statement (ddl/apply/statement.c).
  */
 static void
 note_scan(Relation index, bool finished)
 {
 	paxos_among_neighbors = finished && combines_keys(index);
+}
+
+/* ALTER TABLE can go on to rewrite or check another table.  1.2 puts an error of that to the vote. */
+void
+paxos_index_entry_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id,
+						 void *arg)
+{
+	if (paxos_among_neighbors && access == OAT_POST_CREATE &&
+		paxos_execution.version >= PAXOS_VERSION_1_3)
+		paxos_among_neighbors = false;
 }
 
 /* ---- rows that are stored ---- */

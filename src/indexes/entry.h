@@ -8,6 +8,8 @@
 #include "nodes/parsenodes.h"
 #include "utils/relcache.h"
 
+#include "base/hook_call.h"
+
 /* Call this for an open index of a consensus table.  It is enough to have it open when a row is stored. */
 extern void paxos_index_entry_prepare(Relation index);
 
@@ -17,6 +19,7 @@ extern void paxos_index_entry_prepare(Relation index);
  */
 extern void paxos_index_entry_after_alter(const AlterTableStmt *stmt);
 
+extern PaxosAccessHandler paxos_index_entry_access;
 extern void paxos_index_entry_install_hooks(void);
 
 #endif /* PAXOS_INDEXES_ENTRY_H */

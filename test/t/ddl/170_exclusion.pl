@@ -91,7 +91,10 @@ $n[1]->sql("INSERT INTO booking VALUES (300, '[45,46)')");
 $n[2]->sql_after_barrier("SELECT 1");
 $n[2]->fails("ALTER TABLE booking ADD EXCLUDE USING gist (during WITH &&)", '23P01', qr/booking_during_excl|do not allow/, 'rows that do not allow it');
 ok(!$n[2]->try("ALTER TABLE booking ADD EXCLUDE USING gist (during WITH &&) WHERE (id < 1000)")->{ok}, 'nor one with a predicate');
-is($n[2]->sql("SELECT detail FROM paxos.alarms WHERE alarm = 'command failed'"), '', 'which is an ordinary result, without an alarm');
+$n[2]->sql($_) for 'CREATE TABLE parts (id int PRIMARY KEY, n int, v text) PARTITION BY LIST (id) USING paxos', 'CREATE INDEX ON parts USING brin (n)',
+	(map { "CREATE TABLE part$_ PARTITION OF parts FOR VALUES IN ($_)" } 1, 2), "INSERT INTO parts VALUES (1, 1, '1'), (2, 2, 'two')";
+$n[2]->fails('ALTER TABLE parts ALTER v TYPE int USING v::int', '22000', qr/two/, 'nor a rewrite that fails after an index has been built');
+is($n[2]->sql("SELECT detail FROM paxos.alarms WHERE alarm = 'command failed'"), '', 'which are ordinary results, without an alarm');
 $n[2]->sql("DELETE FROM booking WHERE id = 300");
 $n[2]->sql("ALTER TABLE booking ADD EXCLUDE USING gist (during WITH &&) WHERE (id < 1000), ADD CONSTRAINT other EXCLUDE (id WITH =) INITIALLY DEFERRED");
 is($c->same_everywhere("SELECT string_agg(conname, ' ' ORDER BY conname) FROM pg_constraint WHERE conrelid = 'booking'::regclass AND contype = 'x'", 'again'), 'booking_during_excl other', 'with the name PostgreSQL would choose');
