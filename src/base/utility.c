@@ -124,13 +124,12 @@ paxos_utility_fire_events(Node *stmt)
 	PAXOS_END_TRIAL();
 }
 
-/* A DROP has a trial of its own (ddl/origin/retry.c). */
 void
 paxos_utility_try_events(const PaxosUtility *u)
 {
 	Node *stmt = u->pstmt->utilityStmt;
 
-	if (!(shown && u->query_string == looked_at) && !IsA(stmt, DropStmt) && !paxos_trying &&
+	if (!(shown && u->query_string == looked_at) && !paxos_trying &&
 		!paxos_trial_runs(u->query_string))
 		paxos_utility_fire_events(stmt);
 }

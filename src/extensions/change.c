@@ -4,7 +4,7 @@
  *
  * The statement is tried, written down with nothing left to defaults, and sent (extensions/apply.c).  ALTER is always a
  * transaction: a script that fails must do so on the origin.  So is a DROP that cascades to replicated objects or parts
- * of consensus tables, which go first (ddl/origin/object.c).  Our own extension is updated on each node.
+ * of consensus tables, which go first (ddl/origin/drop.c).  Our own extension is updated on each node.
  *
  * No state.
  */
@@ -23,8 +23,8 @@
 #include "ddl/apply/object.h"
 #include "ddl/bindings/loadable.h"
 #include "ddl/bindings/resolution.h"
-#include "ddl/catalog/cascade.h"
 #include "ddl/catalog/object_use.h"
+#include "ddl/origin/drop.h"
 #include "ddl/origin/object.h"
 #include "ddl/origin/object_statement.h"
 #include "ddl/origin/retry.h"
@@ -125,29 +125,6 @@ look_at_users(List **extensions, DropBehavior behavior)
 	return is_used;
 }
 
-/* In place of the trial, which would lock the consensus tables that use the extensions.  Returns their addresses. */
-static List *
-check_drop(const DropStmt *stmt, const List *extensions)
-{
-	List *named = NIL;
-	ListCell *lc;
-
-	foreach (lc, stmt->objects)
-	{
-		if (!OidIsValid(get_extension_oid(strVal(lfirst(lc)), stmt->missing_ok)))
-			ereport(NOTICE,
-					(errmsg("extension \"%s\" does not exist, skipping", strVal(lfirst(lc)))));
-	}
-	foreach (lc, extensions)
-	{
-		(void) check_owner(lfirst_oid(lc));
-		named = paxos_append_address(named, ExtensionRelationId, lfirst_oid(lc));
-	}
-	if (stmt->behavior == DROP_RESTRICT)
-		paxos_cascade_restrict(named);
-	return named;
-}
-
 static char *
 drop_statement(const List *extensions)
 {
@@ -195,32 +172,27 @@ drop(PaxosUtility *u, PaxosDdlOp *op, Change *change)
 	const DropStmt *stmt = (DropStmt *) u->pstmt->utilityStmt;
 	px_slot defined = paxos_queue_defined();
 	List *going = list_copy(change->extensions);
+	const PaxosEffect *effect;
 	ListCell *lc;
 
 	change->is_used |= look_at_users(&going, stmt->behavior);
 	op->sql = drop_statement(going);
 	foreach (lc, going)
 		paxos_extension_need(op, lfirst_oid(lc));
+	effect = paxos_drop_try(u, NIL);
 	if (change->is_used || has_consensus_tables(going))
 	{
-		List *cascade = paxos_cascade_from(check_drop(stmt, change->extensions));
-
 		/* The command itself looks for users that have come while these waited for their locks. */
-		if (stmt->behavior == DROP_CASCADE && change->is_used &&
-			!paxos_object_drop_users(u, paxos_extension_parts(going)))
-			return false;
+		if (stmt->behavior == DROP_CASCADE && change->is_used)
+		{
+			paxos_ddl_continue_as_transaction();
+			if (!paxos_drop_replicated(u, effect, paxos_extension_parts(going)))
+				return false;
+		}
 		foreach (lc, going)
 			paxos_extension_need_tables(op, lfirst_oid(lc));
-		if (!send_command(u, op, paxos_queue_defined()))
-			return false;
-		paxos_ddl_notice_cascade(cascade);
-		return true;
+		return send_command(u, op, paxos_queue_defined());
 	}
-	PAXOS_TRIAL();
-	{
-		paxos_extension_try(u);
-	}
-	PAXOS_END_TRIAL();
 
 	/* CASCADE that drops only local extensions and objects is a local statement, with a warning (hooks/unreplicated.c). */
 	change->is_local =

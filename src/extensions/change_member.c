@@ -372,23 +372,6 @@ check_table_statement(Node *stmt)
 	}
 }
 
-/* A command drops its objects whatever they belong to, so PostgreSQL's error has to come first. */
-static void
-check_drop(PaxosUtility *u, const DropStmt *stmt)
-{
-	ListCell *lc;
-
-	foreach (lc, stmt->objects)
-	{
-		ObjectAddress object;
-
-		if (find(stmt->removeType == OBJECT_MATVIEW ? OBJECT_TABLE : stmt->removeType, lfirst(lc),
-				 &object) &&
-			OidIsValid(paxos_replicated_extension_of(&object)))
-			paxos_utility_try(u);
-	}
-}
-
 static bool
 is_replicated(const char *extension)
 {
@@ -404,9 +387,7 @@ paxos_member_change(PaxosUtility *u)
 	if (creating_extension || !paxos_utility_is_ddl(stmt) || paxos_replicated_extensions() == NIL)
 		return false;
 	check_table_statement(stmt);
-	if (IsA(stmt, DropStmt))
-		check_drop(u, (DropStmt *) stmt);
-	else if (IsA(stmt, AlterExtensionContentsStmt))
+	if (IsA(stmt, AlterExtensionContentsStmt))
 		attempt = is_replicated(((AlterExtensionContentsStmt *) stmt)->extname) ? attempt_membership
 																				: NULL;
 	else if (!paxos_replicates_all_ddl())

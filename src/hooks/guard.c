@@ -260,50 +260,6 @@ needs_database_alone(Node *parse)
 	}
 }
 
-static Node *
-name_of_nothing(ObjectType type, char *nothing)
-{
-	List *name = list_make1(makeString(nothing));
-	ObjectWithArgs *function = makeNode(ObjectWithArgs);
-
-	switch (type)
-	{
-		case OBJECT_SCHEMA:
-		case OBJECT_EVENT_TRIGGER:
-		case OBJECT_EXTENSION:
-		case OBJECT_PUBLICATION:
-		case OBJECT_FDW:
-		case OBJECT_FOREIGN_SERVER:
-			return (Node *) makeString(nothing);
-		case OBJECT_TYPE:
-		case OBJECT_DOMAIN:
-			return (Node *) makeTypeNameFromNameList(name);
-		case OBJECT_FUNCTION:
-		case OBJECT_PROCEDURE:
-		case OBJECT_ROUTINE:
-		case OBJECT_AGGREGATE:
-			function->objname = name;
-			function->args_unspecified = true;
-			return (Node *) function;
-		case OBJECT_OPERATOR:
-			function->objname = name;
-			function->objargs = list_make2(NULL, makeTypeNameFromNameList(name));
-			return (Node *) function;
-		case OBJECT_CAST:
-			return (Node *) list_make2(makeTypeNameFromNameList(name),
-									   makeTypeNameFromNameList(name));
-		case OBJECT_OPCLASS:
-		case OBJECT_OPFAMILY:
-			return (Node *) lcons(makeString("btree"), name);
-		case OBJECT_RULE:
-		case OBJECT_TRIGGER:
-		case OBJECT_POLICY:
-			return (Node *) lappend(name, makeString(nothing));
-		default:
-			return (Node *) name;
-	}
-}
-
 /*
  * What has gone through the log without a trial has not been seen by those who were preloaded
  * before us, an audit among them.  They are shown the statement as it was typed, about something
@@ -324,8 +280,9 @@ show_to_others(const PaxosUtility *done)
 	switch (nodeTag(parse))
 	{
 		case T_DropStmt:
-			((DropStmt *) parse)->objects =
-				list_make1(name_of_nothing(((DropStmt *) parse)->removeType, nothing));
+			if (!((DropStmt *) parse)->concurrent)
+				return;
+			((DropStmt *) parse)->objects = list_make1(list_make1(makeString(nothing)));
 			((DropStmt *) parse)->missing_ok = true;
 			((DropStmt *) parse)->concurrent = false;
 			break;

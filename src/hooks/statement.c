@@ -39,6 +39,7 @@
 #include "ddl/catalog/object_name.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/origin/alter.h"
+#include "ddl/origin/drop.h"
 #include "ddl/origin/explain.h"
 #include "ddl/origin/matview.h"
 #include "ddl/origin/object_clauses.h"
@@ -215,32 +216,10 @@ handle_drop(PaxosUtility *u, DropStmt *stmt)
 						(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						 errmsg("cannot drop consensus tables and local tables in one statement"),
 						 errhint("Drop them one by one.")));
-			if (stmt->removeType != OBJECT_INDEX)
-			{
-				ListCell *lc;
-
-				/* A relation of another kind: PostgreSQL's own error. */
-				foreach (lc, stmt->objects)
-				{
-					Oid relid =
-						RangeVarGetRelid(makeRangeVarFromNameList(lfirst(lc)), NoLock, true);
-
-					if (OidIsValid(relid) &&
-						get_relkind_objtype(get_rel_relkind(relid)) != stmt->removeType)
-						return false;
-				}
-				paxos_ddl_drop_tables(u, stmt);
-			}
-			else
-			{
-				Oid relid = RangeVarGetRelid(makeRangeVarFromNameList(linitial(stmt->objects)),
-											 NoLock, true);
-
-				if (OidIsValid(relid) && get_rel_relkind(relid) != RELKIND_INDEX &&
-					get_rel_relkind(relid) != RELKIND_PARTITIONED_INDEX)
-					return false;
+			if (stmt->removeType == OBJECT_INDEX)
 				paxos_ddl_drop_index(u, stmt);
-			}
+			else
+				paxos_drop_tables(u);
 			return true;
 		case OBJECT_TRIGGER:
 		{
@@ -249,7 +228,7 @@ handle_drop(PaxosUtility *u, DropStmt *stmt)
 			names = list_truncate(list_copy(names), list_length(names) - 1);
 			if (names == NIL || !OidIsValid(owner_of_name(makeRangeVarFromNameList(names))))
 				return false;
-			paxos_ddl_drop_trigger(u, stmt);
+			paxos_drop_trigger(u);
 			return true;
 		}
 		case OBJECT_RULE:

@@ -42,17 +42,18 @@
 #include "base/compat.h"
 #include "base/utility.h"
 #include "command/command.h"
-#include "ddl/apply/foreign_key.h"
 #include "ddl/bindings/resolution.h"
 #include "ddl/catalog/cascade.h"
+#include "ddl/catalog/object_use.h"
 #include "ddl/deparse/query.h"
 #include "ddl/deparse/table.h"
 #include "ddl/deparse/table_rules.h"
+#include "ddl/origin/cascade.h"
 #include "ddl/origin/clauses.h"
+#include "ddl/origin/drop.h"
 #include "ddl/origin/members.h"
 #include "ddl/origin/partition_tree.h"
 #include "ddl/origin/retry.h"
-#include "ddl/origin/split_table.h"
 #include "ddl/origin/statement.h"
 #include "ddl/trial/scratch_name.h"
 #include "ddl/trial/scratch_storage.h"
@@ -342,8 +343,7 @@ lock_index(RangeVar *rv, Oid *index)
 			return InvalidOid;
 		table = IndexGetRelation(*index, true);
 		if (!OidIsValid(table) && get_rel_relkind(*index) != '\0')
-			ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
-							errmsg("\"%s\" is not an index", rv->relname)));
+			return InvalidOid;
 		if (OidIsValid(table))
 		{
 			LockRelationOid(table, AccessShareLock);
@@ -396,123 +396,137 @@ check_not_required(Oid index)
 					errhint("You can drop %s instead.", other)));
 }
 
-typedef struct DropIndex
+/* The command about an index of a consensus table. */
+static PaxosDdlOp
+drop_command(const DropStmt *stmt, Oid index)
 {
-	DropStmt *stmt;
-	bool has_waited; /* for the transactions that use the table */
-} DropIndex;
+	PaxosDdlOp op = {.kind = PAXOS_DDL_DROP_INDEX};
+	Oid table = IndexGetRelation(index, true);
 
-/* The command does not list other tables, so it cannot drop a materialized view, or change their defaults. */
-static void
-check_users_of_index(Oid index, Oid table, DropBehavior behavior)
-{
-	List *named = paxos_append_address(NIL, RelationRelationId, index);
-	List *others;
-
-	if (behavior == DROP_RESTRICT)
-	{
-		paxos_cascade_restrict(named);
-		return;
-	}
-	others = list_difference_oid(paxos_cascade_tables(named), paxos_with_partitions(table));
-	if (others != NIL)
-		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot drop index %s with CASCADE: the definition of \"%s\" uses it",
-						paxos_relation_name(index), paxos_relation_name(linitial_oid(others))),
-				 errhint("Drop what uses it first, in a separate statement.")));
+	if (!OidIsValid(table))
+		paxos_object_is_gone();
+	paxos_object_need_table(&op, paxos_known_table_id(table));
+	paxos_refuse_pending_index(index);
+	if (get_rel_relkind(table) == RELKIND_PARTITIONED_TABLE || get_rel_relispartition(table))
+		paxos_tree_add(&op, table, true);
+	op.schema = paxos_schema_of(index);
+	op.owner = GetUserNameFromId(GetUserId(), false);
+	op.sql =
+		psprintf("DROP INDEX %s%s%s", stmt->missing_ok ? "IF EXISTS " : "",
+				 paxos_qualified_name(index), stmt->behavior == DROP_CASCADE ? " CASCADE" : "");
+	return op;
 }
 
+/* A trial would wait for the table's writers, so the checks are made here.  '*arg': has it waited for the table's users? */
 static bool
-drop_index(PaxosUtility *u, void *arg)
+drop_concurrently(PaxosUtility *u, void *arg)
 {
-	DropIndex *drop = arg;
-	DropStmt *stmt = drop->stmt;
-	PaxosDdlOp op = {0};
-	RangeVar *rv;
+	DropStmt *stmt = castNode(DropStmt, u->pstmt->utilityStmt);
+	bool *has_waited = arg;
+	PaxosDdlOp op;
 	Oid index;
 	Oid table;
-	int64 table_id;
-	int64 altered;
 
 	paxos_ddl_begin_statement(u, "DROP INDEX on a consensus table");
-
-	rv = makeRangeVarFromNameList(linitial(stmt->objects));
-	table = lock_index(rv, &index);
+	table = lock_index(makeRangeVarFromNameList(linitial(stmt->objects)), &index);
 	if (!OidIsValid(table))
 	{
-		paxos_ddl_report_missing(stmt, rv);
-		return true;
+		PaxosUtility plain = *u;
+
+		((DropStmt *) paxos_utility_copy(&plain))->concurrent = false;
+		return paxos_drop_try(&plain, NIL)->dropped == NIL; /* says what is wrong */
 	}
 	paxos_ddl_check_may_drop(index, OBJECT_INDEX);
 	paxos_ddl_refuse_own(table, "DROP INDEX");
-	table_id = paxos_known_table_id(table);
-	altered = paxos_table_altered(table_id);
-	paxos_refuse_pending_index(index);
+	if (get_rel_relkind(index) == RELKIND_PARTITIONED_INDEX)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot drop partitioned index \"%s\" concurrently", get_rel_name(index))));
+	op = drop_command(stmt, index);
 	check_not_required(index);
-	paxos_fkey_check_drop_index(table, index, false);
-	check_users_of_index(index, table, stmt->behavior);
-
-	op.kind = PAXOS_DDL_DROP_INDEX;
-	op.schema = paxos_schema_of(index);
-	op.owner = GetUserNameFromId(GetUserId(), false);
-	if (get_rel_relkind(table) == RELKIND_PARTITIONED_TABLE || get_rel_relispartition(table))
-		paxos_tree_add(&op, table, true);
-	else
-	{
-		op.n_tables = 1;
-		op.table_ids = &table_id;
-	}
-	op.sql = psprintf("DROP INDEX %s%s%s", stmt->missing_ok ? "IF EXISTS " : "",
-					  quote_qualified_identifier(op.schema, paxos_relation_name(index)),
-					  stmt->behavior == DROP_CASCADE ? " CASCADE" : "");
+	paxos_cascade_restrict(paxos_append_address(NIL, RelationRelationId, index));
 
 	/* A reader's plan may rely on a unique index without scanning it, so readers have to finish first. */
-	if (stmt->concurrent && !is_unique(index) && !runs_code(table, index) &&
-		paxos_concurrently_possible())
-	{
+	if (!is_unique(index) && !runs_code(table, index) && paxos_concurrently_possible())
 		op.flags = PAXOS_DDL_BESIDE;
-		op.n_tables = 1;
-		op.table_ids = &table_id;
-		op.altered = &altered;
-	}
-	paxos_ddl_need_unaltered(&op);
 	UnlockRelationOid(index, AccessShareLock);
 	UnlockRelationOid(table, AccessShareLock);
 	if (u->qc)
 		SetQueryCompletion(u->qc, CMDTAG_DROP_INDEX, 0);
-	if (stmt->concurrent && !drop->has_waited && paxos_concurrently_possible())
+	if (!*has_waited && paxos_concurrently_possible())
 	{
-		paxos_await_lockers(table_id);
-		drop->has_waited = true;
+		paxos_await_lockers(op.table_ids[0]);
+		*has_waited = true;
 		return false; /* anything may have changed meanwhile */
 	}
-	return stmt->concurrent ? paxos_concurrently_submit(&op) : paxos_ddl_submit(&op);
+	return paxos_concurrently_submit(&op);
+}
+
+static bool
+drop_reserved(PaxosUtility *u, void *arg)
+{
+	PaxosDdlOp op = drop_command(castNode(DropStmt, u->pstmt->utilityStmt), *(Oid *) arg);
+
+	return paxos_ddl_submit(&op);
+}
+
+/* A command drops one index, with those of the partitions.  It changes no other table, and drops no foreign key. */
+static bool
+drop_indexes(PaxosUtility *u, void *arg)
+{
+	DropStmt *stmt = castNode(DropStmt, u->pstmt->utilityStmt);
+	const PaxosEffect *effect;
+	List *indexes;
+	List *parts = NIL;
+	ListCell *lc;
+
+	paxos_ddl_begin_statement(u, "DROP INDEX on a consensus table");
+	effect = paxos_drop_try(u, paxos_drop_tables_to_lock(stmt));
+	if (effect == NULL)
+		return false;
+	indexes = paxos_drop_named(effect, stmt);
+	foreach (lc, effect->dropped)
+	{
+		PaxosDropped *dropped = lfirst(lc);
+
+		if (dropped->place == PAXOS_PLACE_TABLE &&
+			(dropped->object.classId != RelationRelationId ||
+			 !list_member_oid(indexes, paxos_tree_top(dropped->object.objectId))))
+			parts = lcons(dropped, parts);
+	}
+	if (parts == NIL && list_length(indexes) == 1)
+	{
+		PaxosDdlOp op = drop_command(stmt, linitial_oid(indexes));
+
+		return paxos_effect_is_current(effect) && paxos_ddl_submit(&op);
+	}
+	if (indexes != NIL && !paxos_cascade_drop_parts(effect, parts, false))
+		return false;
+	foreach (lc, indexes)
+	{
+		if (get_rel_relkind(lfirst_oid(lc)) != '\0' && !get_rel_relispartition(lfirst_oid(lc)))
+			paxos_ddl_until_done(u, drop_reserved, &lfirst_oid(lc));
+	}
+	return true;
 }
 
 void
 paxos_ddl_drop_index(PaxosUtility *u, DropStmt *stmt)
 {
-	DropIndex drop = {.stmt = stmt};
+	bool has_waited = false;
 
-	if (paxos_split_drop_index(u, stmt))
-		return;
-	if (stmt->concurrent)
+	if (!stmt->concurrent)
 	{
-		Oid index =
-			RangeVarGetRelid(makeRangeVarFromNameList(linitial(stmt->objects)), NoLock, true);
-
-		PreventInTransactionBlock(u->context == PROCESS_UTILITY_TOPLEVEL,
-								  "DROP INDEX CONCURRENTLY");
-		if (stmt->behavior == DROP_CASCADE)
-			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-							errmsg("DROP INDEX CONCURRENTLY does not support CASCADE")));
-		if (OidIsValid(index) && get_rel_relkind(index) == RELKIND_PARTITIONED_INDEX)
-			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-							errmsg("cannot drop partitioned index \"%s\" concurrently",
-								   get_rel_name(index))));
-		paxos_concurrently_until_done(u, drop_index, &drop);
+		paxos_ddl_until_done(u, drop_indexes, NULL);
+		return;
 	}
-	else
-		paxos_ddl_until_done(u, drop_index, &drop);
+	if (list_length(stmt->objects) > 1)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("DROP INDEX CONCURRENTLY does not support dropping multiple objects")));
+	PreventInTransactionBlock(u->context == PROCESS_UTILITY_TOPLEVEL, "DROP INDEX CONCURRENTLY");
+	if (stmt->behavior == DROP_CASCADE)
+		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("DROP INDEX CONCURRENTLY does not support CASCADE")));
+	paxos_concurrently_until_done(u, drop_concurrently, &has_waited);
 }

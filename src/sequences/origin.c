@@ -18,7 +18,6 @@
  */
 #include "postgres.h"
 
-#include "nodes/makefuncs.h"
 #include "access/table.h"
 #include "catalog/dependency.h"
 #include "catalog/namespace.h"
@@ -28,7 +27,11 @@
 #include "catalog/pg_sequence.h"
 #include "catalog/pg_type.h"
 #include "commands/defrem.h"
+#include "nodes/makefuncs.h"
 #include "parser/parse_type.h"
+#include "storage/lmgr.h"
+#include "tcop/utility.h"
+#include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
@@ -42,6 +45,7 @@
 #include "convert/convertible.h"
 #include "ddl/catalog/matview.h"
 #include "ddl/catalog/object.h"
+#include "ddl/catalog/object_name.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/deparse/table.h"
 #include "ddl/origin/members.h"
@@ -49,9 +53,11 @@
 #include "ddl/origin/restore.h"
 #include "ddl/origin/retry.h"
 #include "ddl/origin/statement.h"
+#include "ddl/origin/transaction.h"
 #include "ddl/trial/subject.h"
 #include "ddl/trial/trial.h"
 #include "privileges/kept_privileges.h"
+#include "sequences/alter.h"
 #include "sequences/catalog.h"
 #include "sequences/deparse.h"
 #include "sequences/ordered_catalog.h"
@@ -59,9 +65,6 @@
 #include "sequences/owned_catalog.h"
 #include "tables/inheritance.h"
 #include "tables/table.h"
-#include "sequences/alter.h"
-#include "ddl/origin/transaction.h"
-#include "ddl/catalog/object_name.h"
 
 /* ------------------------------------------------------------------
  * Options
@@ -528,20 +531,10 @@ first_of_a_column(const DropStmt *stmt)
 	return InvalidOid;
 }
 
-/* PostgreSQL checks privileges and dependencies, and says what CASCADE takes along. */
 static void
-try_drop(PaxosUtility *u, const ObjectAddress *sequence)
+try_drop(PaxosAlter *s, PaxosUtility *u, void *arg)
 {
-	PaxosUtility trial_u = *u;
-
-	trial_u.pstmt = copyObject(u->pstmt);
-	trial_u.read_only_tree = false;
-	PAXOS_TRIAL();
-	{
-		if (paxos_subject_missed(paxos_subject_try(&trial_u), sequence))
-			paxos_subject_report_missed(paxos_qualified_name(sequence->objectId));
-	}
-	PAXOS_END_TRIAL();
+	s->effect = paxos_effect_of(u);
 }
 
 static bool
@@ -564,11 +557,18 @@ attempt_drop(PaxosUtility *u, void *arg)
 		return false;
 	paxos_ddl_check_may_drop(sequence, OBJECT_SEQUENCE);
 
+	if (!paxos_alter_try(&s, AccessExclusiveLock, true, try_drop, NULL))
+		return false;
+
 	/* Other tables can use it, too.  The statement itself is about the first table. */
 	paxos_tree_add(&s.op, table, true);
-	paxos_tree_add_cascade(&s.op, list_make1(&address));
+	paxos_tree_add_dropped(&s.op, s.effect);
 	s.op.flags &= ~PAXOS_DDL_TREE;
-	try_drop(u, &address);
+	if (!paxos_effect_has_dropped(s.effect, &address) || !paxos_effect_is_current(s.effect))
+	{
+		UnlockRelationOid(table, AccessShareLock);
+		return false;
+	}
 	appendStringInfo(&s.sql, "DROP SEQUENCE %s%s",
 					 quote_identifier(paxos_ddl_column_of_sequence(sequence)),
 					 stmt->behavior == DROP_CASCADE ? " CASCADE" : "");

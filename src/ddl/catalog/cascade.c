@@ -1,13 +1,9 @@
 /*
  * cascade.c
- *	  What DROP ... CASCADE takes along, said where the statement is issued.
+ *	  What depends on an object, and would be dropped with it.
  *
- * PostgreSQL says it where it drops, which is in the learner, and nobody reads it there.  To try
- * the statement would lock out everybody who reads the tables.  So the dependencies are followed
- * here, by the rules of PostgreSQL's dependency.c: what depends on something that goes is named,
- * unless it goes as a part of something.
- *
- * Owns: that search, and the NOTICE.  Not its business: whether the statement may do it.
+ * The learner has to lock those objects before PostgreSQL would wait for them, and DROP INDEX CONCURRENTLY must not
+ * lock them at all.  So the dependencies are followed here, by the rules of PostgreSQL's dependency.c.
  *
  * No state.
  */
@@ -38,7 +34,7 @@
 #include "tables/inheritance.h"
 #include "tables/table.h"
 
-/* As many are named to the client; the server's log has all. */
+/* As many are named in an error. */
 #define MAX_NAMED 100
 
 typedef struct Going
@@ -252,15 +248,10 @@ find_named(const List *objects)
 	return going;
 }
 
-List *
-paxos_cascade_from(const List *objects)
+bool
+paxos_cascade_is_needed(const ObjectAddress *object)
 {
-	List *result = NIL;
-	ListCell *lc;
-
-	foreach (lc, find_named(objects))
-		result = lappend(result, &((Going *) lfirst(lc))->object);
-	return paxos_cascade_describe(result);
+	return find_named(list_make1((void *) object)) != NIL;
 }
 
 void
@@ -299,70 +290,6 @@ paxos_cascade_restrict(const List *objects)
 								 "them"),
 					errdetail_internal("%s", detail.data),
 					errhint("Use DROP ... CASCADE to drop the dependent objects too.")));
-}
-
-List *
-paxos_cascade_tables(const List *objects)
-{
-	List *tables = NIL;
-	ListCell *lc;
-
-	foreach (lc, paxos_cascade_all(objects))
-	{
-		const ObjectAddress *object = lfirst(lc);
-		int64 id;
-
-		if ((object->classId == RelationRelationId || object->classId == AttrDefaultRelationId) &&
-			paxos_object_place(object, &id) == PAXOS_PLACE_TABLE)
-			tables = list_append_unique_oid(tables, paxos_table_relid(id));
-	}
-	return tables;
-}
-
-List *
-paxos_cascade_describe(const List *objects)
-{
-	List *result = NIL;
-	ListCell *lc;
-
-	foreach (lc, objects)
-	{
-		char *description = getObjectDescription(lfirst(lc), true);
-
-		if (description != NULL) /* nor has it gone meanwhile */
-			result = lappend(result, description);
-	}
-	return result;
-}
-
-void
-paxos_cascade_notice(const List *descriptions)
-{
-	int n = list_length(descriptions);
-	StringInfoData client;
-	StringInfoData log;
-	ListCell *lc;
-
-	if (n == 0)
-		return;
-	initStringInfo(&client);
-	initStringInfo(&log);
-	foreach (lc, descriptions)
-	{
-		appendStringInfo(&log, "%sdrop cascades to %s", log.len > 0 ? "\n" : "",
-						 (char *) lfirst(lc));
-		if (foreach_current_index(lc) == MAX_NAMED - 1)
-			appendStringInfoString(&client, log.data);
-	}
-	if (n > MAX_NAMED)
-		appendStringInfo(&client, "\nand %d other objects (see server log for list)",
-						 n - MAX_NAMED);
-	if (n == 1)
-		ereport(NOTICE, (errmsg_internal("%s", log.data)));
-	else
-		ereport(NOTICE, (errmsg("drop cascades to %d other objects", n),
-						 errdetail_internal("%s", n > MAX_NAMED ? client.data : log.data),
-						 errdetail_log("%s", log.data)));
 }
 
 Oid

@@ -17,14 +17,8 @@ extern List *paxos_dependencies_on(const ObjectAddress *object);
 /* What has to be dropped to drop this: the view of a rule, the column of a generation expression; or itself. */
 extern ObjectAddress paxos_cascade_whole(const ObjectAddress *part);
 
-/*
- * Descriptions (char *) of what goes with these objects or columns (ObjectAddress *), without
- * them; taken before the statement is sent.
- */
-extern List *paxos_cascade_from(const List *objects);
-
-/* The consensus tables that go with these objects, or lose a column, an index or a default. */
-extern List *paxos_cascade_tables(const List *objects);
+/* Would DROP of this object or column fail without CASCADE? */
+extern bool paxos_cascade_is_needed(const ObjectAddress *object);
 
 /* These objects and everything that goes with them (ObjectAddress *).  Except in a cycle, each precedes its dependents. */
 extern List *paxos_cascade_all(const List *objects);
@@ -34,12 +28,6 @@ extern List *paxos_cascade_all(const List *objects);
  * does not keep a table from being dropped.
  */
 extern void paxos_cascade_restrict(const List *objects);
-
-/* Descriptions of these themselves. */
-extern List *paxos_cascade_describe(const List *objects);
-
-/* NOTICE: "drop cascades to ...", as PostgreSQL says it; nothing for none. */
-extern void paxos_cascade_notice(const List *descriptions);
 
 /* The table and what is dropped with it even without CASCADE, other than partitions: a list of ObjectAddress *. */
 extern List *paxos_table_parts(Oid relid);

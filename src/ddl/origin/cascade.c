@@ -25,12 +25,10 @@
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
-#include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
 #include "ddl/catalog/cascade.h"
-#include "ddl/catalog/matview.h"
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/deparse/query.h"
@@ -92,88 +90,104 @@ drop_statement(const ObjectAddress *part, const ObjectAddress *holder)
 					paxos_object_name(part));
 }
 
-/* The statement finds the part by name, so nobody else may change the table once the dependency has been seen. */
+/*
+ * The statements find the parts by name, so nobody else may change their holders from here on.  Views are locked before
+ * tables, as in a query, unless the members are still going to try their DROP (ddl/apply/object.c).
+ */
 static bool
-reserve_table(int64 table_id)
+reserve(const PaxosEffect *effect, bool drops_tables)
 {
-	PaxosDdlOp op = {.kind = PAXOS_DDL_ALTER};
-
-	op.schema = paxos_schema_of(paxos_table_relid(table_id));
-	op.owner = GetUserNameFromId(GetUserId(), false);
-	op.sql = "ALTER TABLE t DISABLE ROW LEVEL SECURITY"; /* for the lock mode */
-	paxos_object_need_table(&op, table_id);
-	return paxos_ddl_reserve(&op);
-}
-
-/* Nor a type or view.  Every command about it needs the local lock, whether or not there are cluster-wide ones. */
-static bool
-reserve_object(const ObjectAddress *object, int64 id)
-{
-	PaxosDdlOp op = {.kind = PAXOS_DDL_ALTER_OBJECT, .schema = "", .sql = ""};
-
-	op.owner = GetUserNameFromId(GetUserId(), false);
-	paxos_object_need(&op, id);
-	paxos_ddl_continue_as_transaction();
-	if (!paxos_ddl_reserve(&op))
-		return false;
-	LockDatabaseObject(object->classId, object->objectId, 0, AccessExclusiveLock);
-	return true;
-}
-
-static bool
-still_exists(const PaxosUse *use)
-{
+	char *owner = GetUserNameFromId(GetUserId(), false);
+	PaxosDdlOp objects = {.kind = drops_tables ? PAXOS_DDL_DROP_OBJECT : PAXOS_DDL_NOTE_OBJECT,
+						  .schema = "",
+						  .owner = owner,
+						  .sql = ""};
+	PaxosDdlOp tables = {.kind = PAXOS_DDL_ALTER,
+						 .schema = "",
+						 .owner = owner,
+						 .sql = "ALTER TABLE t DISABLE ROW LEVEL SECURITY"}; /* for the lock mode */
 	ListCell *lc;
 
-	foreach (lc, paxos_dependencies_of(&use->user))
+	foreach (lc, effect->dropped)
 	{
-		const FormData_pg_depend *d = lfirst(lc);
+		const PaxosDropped *dropped = lfirst(lc);
 
-		if (d->objsubid == use->user.objectSubId && d->refclassid == use->used.classId &&
-			d->refobjid == use->used.objectId)
-			return true;
+		if (dropped->place == PAXOS_PLACE_TABLE)
+			paxos_object_need_table(&tables, dropped->id);
+		else if (dropped->place == PAXOS_PLACE_OBJECT)
+			paxos_object_need(&objects, dropped->id);
 	}
-	return false;
-}
-
-bool
-paxos_cascade_drop_part(const PaxosUse *use)
-{
-	ObjectAddress whole = paxos_cascade_whole(&use->user);
-	ObjectAddress holder = {RelationRelationId, InvalidOid, 0};
-	int64 id;
-	PaxosPlace place = paxos_object_place(&whole, &id);
-	int64 altered;
-	Oid role;
-	int nest_level;
-
-	if (place == PAXOS_PLACE_TABLE)
-		holder.objectId = paxos_table_relid(id);
-	else if (place == PAXOS_PLACE_LOCAL || !paxos_object_of_id(id, &holder, &altered))
-		paxos_object_is_gone();
-	if (whole.classId == RelationRelationId && paxos_is_matview(whole.objectId))
-		whole.objectSubId = 0;
-	if (is_inherited(&whole))
+	paxos_ddl_continue_as_transaction();
+	if (!paxos_ddl_reserve(&objects) || !paxos_ddl_reserve(&tables))
 		return false;
 
-	paxos_ddl_try_drop();
-	if (!(place == PAXOS_PLACE_TABLE ? reserve_table(id) : reserve_object(&holder, id)) ||
-		!still_exists(use))
+	/* Every command about an object needs this lock, whether or not there are cluster-wide ones. */
+	foreach (lc, effect->dropped)
 	{
-		CHECK_FOR_INTERRUPTS();
-		AcceptInvalidationMessages();
-		return true;
+		const PaxosDropped *dropped = lfirst(lc);
+
+		if (dropped->place == PAXOS_PLACE_OBJECT)
+			LockDatabaseObject(dropped->holder.classId, dropped->holder.objectId, 0,
+							   AccessExclusiveLock);
 	}
-	paxos_schema_keep_name(paxos_object_schema(&holder));
+	return paxos_effect_is_current(effect);
+}
+
+static bool
+exists(const ObjectAddress *part)
+{
+	return part->objectSubId != 0
+			   ? SearchSysCacheCopyAttNum(part->objectId, (AttrNumber) part->objectSubId) != NULL
+			   : paxos_dependencies_of(part) != NIL;
+}
+
+static void
+drop_part(const PaxosDropped *part)
+{
+	Oid role = paxos_object_owner(&part->holder);
+	int nest_level;
+
+	paxos_schema_keep_name(paxos_object_schema(&part->holder));
 	nest_level = paxos_deparse_begin();
 	(void) set_config_option("client_min_messages", "warning", PGC_USERSET, PGC_S_SESSION,
 							 GUC_ACTION_SAVE, true, ERROR, false);
-	role = paxos_object_owner(&holder);
-	if (place == PAXOS_PLACE_TABLE && superuser() && !paxos_tree_has_owner(holder.objectId, role))
+	if (part->place == PAXOS_PLACE_TABLE && superuser() &&
+		!paxos_tree_has_owner(part->holder.objectId, role))
 		role = GetUserId();
 	paxos_ddl_run_as(role, SECURITY_RESTRICTED_OPERATION, paxos_ddl_run_unseen,
-					 drop_statement(&whole, &holder));
+					 drop_statement(&part->object, &part->holder));
 	AtEOXact_GUC(true, nest_level);
 	CommandCounterIncrement();
+}
+
+/* A part takes its dependents along.  An inherited one goes with that of the parent. */
+bool
+paxos_cascade_drop_parts(const PaxosEffect *effect, List *parts, bool drops_tables)
+{
+	if (!reserve(effect, drops_tables))
+		return false;
+	while (parts != NIL)
+	{
+		int before = list_length(parts);
+		ListCell *lc;
+
+		foreach (lc, parts)
+		{
+			const PaxosDropped *part = lfirst(lc);
+
+			if (exists(&part->object) && is_inherited(&part->object))
+				continue;
+			if (exists(&part->object))
+				drop_part(part);
+			parts = foreach_delete_current (parts, lc);
+		}
+		if (list_length(parts) == before)
+			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+							errmsg("cannot drop %s with CASCADE",
+								   getObjectDescription(&((PaxosDropped *) linitial(parts))->object,
+														false)),
+							errdetail("It is inherited from another table."),
+							errhint("Drop it first, in a separate statement.")));
+	}
 	return true;
 }

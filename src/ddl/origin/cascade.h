@@ -5,14 +5,13 @@
 #ifndef PAXOS_DDL_ORIGIN_CASCADE_H
 #define PAXOS_DDL_ORIGIN_CASCADE_H
 
-#include "ddl/catalog/object.h"
+#include "ddl/trial/effect.h"
 
 /*
- * Drop a column, attribute, default, constraint, index, trigger, policy or table, as a step of the current transaction.
- * The caller has checked that the user may drop what it depends on.  Returns false, and does nothing, if the part can
- * only be dropped together with that of a parent table.  It also does nothing if the table has changed while its lock was
- * waited for, so the caller must look for the users again.
+ * In an attempt: makes the statement a transaction, and locks all that its trial has dropped.  Then it drops these parts
+ * (PaxosDropped *, each before its dependents).  False: something has changed since the trial, and nothing was done.
  */
-extern bool paxos_cascade_drop_part(const PaxosUse *use);
+pg_nodiscard extern bool paxos_cascade_drop_parts(const PaxosEffect *effect, List *parts,
+												  bool drops_tables);
 
 #endif /* PAXOS_DDL_ORIGIN_CASCADE_H */

@@ -1,6 +1,6 @@
 /*
  * foreign_data.c
- *	  The statements about replicated foreign tables and user mappings that differ from those about other objects.
+ *	  The statements about replicated foreign tables that differ from those about other objects.
  *
  * Wrappers, servers, user mappings and foreign tables are objects like any other (ddl/catalog/object.c).  No node stores
  * rows for a foreign table, so ALTER TABLE only changes its properties.
@@ -23,7 +23,7 @@ check_cascade(const ObjectAddress *table, const char *name)
 {
 	ObjectAddress column = {RelationRelationId, table->objectId, get_attnum(table->objectId, name)};
 
-	if (column.objectSubId > 0 && paxos_cascade_from(list_make1(&column)) != NIL)
+	if (column.objectSubId > 0 && paxos_cascade_is_needed(&column))
 		paxos_object_refuse(table, "DROP COLUMN ... CASCADE",
 							"Drop the objects that depend on the column first.");
 }
@@ -64,19 +64,4 @@ paxos_foreign_table_check_alter(const AlterTableStmt *stmt, const ObjectAddress 
 				paxos_object_refuse(table, "this form of ALTER FOREIGN TABLE", NULL);
 		}
 	}
-}
-
-/* PostgreSQL checks the privileges in a trial, because the mapped role may drop it, too. */
-bool
-paxos_mapping_drop(PaxosUtility *u, ObjectAddress *mapping)
-{
-	DropStmt drop = {
-		.type = T_DropStmt, .removeType = OBJECT_USER_MAPPING, .behavior = DROP_RESTRICT};
-	PaxosUtility trial = *u;
-
-	((DropUserMappingStmt *) paxos_utility_copy(&trial))->missing_ok = false;
-	if (!paxos_ddl_lock_before_trial(mapping))
-		return false;
-	paxos_utility_try(&trial);
-	return paxos_object_drop(u, &drop, list_make1(mapping), NIL);
 }

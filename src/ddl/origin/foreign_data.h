@@ -13,7 +13,4 @@
 /* 0A000 for a clause whose effect is no property of the table (ddl/deparse/catalog.c), and so would not be sent. */
 extern void paxos_foreign_table_check_alter(const AlterTableStmt *stmt, const ObjectAddress *table);
 
-/* DROP USER MAPPING.  In an attempt, which returns the answer (ddl/origin/object.h). */
-extern bool paxos_mapping_drop(PaxosUtility *u, ObjectAddress *mapping);
-
 #endif /* PAXOS_DDL_ORIGIN_FOREIGN_DATA_H */

@@ -1,19 +1,14 @@
 /*
  * object.c
- *	  Objects that exist on every node (ddl/catalog/object.c), made, changed and dropped where
+ *	  Objects that exist on every node (ddl/catalog/object.c), made and changed where
  *	  the statement is issued: tried, written down, sent.
  *
  * Which statements those are is the business of ddl/origin/object_statement.c.  A statement is tried in a
  * subtransaction that is rolled back, so that every ordinary error comes up here.  It is written
  * down anew: what it makes from the catalogs (ddl/deparse/object.c), a change by name
  * (ddl/origin/object_clauses.c).  It is tried once more as the slot will carry it out, here and on every
- * member (ddl/apply/object.c), and sent with the numbers of what it speaks of and needs.  Dropping is
- * not tried as typed, for that would lock the consensus tables that use the object: who uses it is
- * looked up.
- *
- * DROP ... CASCADE takes along what goes through the log, and with a schema the consensus
- * tables in it.  Parts of other tables and objects go first (ddl/origin/cascade.c).  Local objects must be dropped before.  (A
- * schema of this node alone goes with what is in it, those tables among it.)
+ * member (ddl/apply/object.c), and sent with the numbers of what it speaks of and needs.   DROP is in
+ * ddl/origin/drop.c.
  *
  * Privileges are checked here, and not at the slot.  PostgreSQL checks them in the trial, but looks up the name again for
  * that, and can find another object than the command's.  So what the trial has done is compared with the command's object.
@@ -28,35 +23,26 @@
 #include "catalog/dependency.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_attrdef.h"
-#include "catalog/pg_cast.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_default_acl.h"
-#include "catalog/pg_extension.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_opfamily.h"
-#include "catalog/pg_policy.h"
 #include "catalog/pg_proc.h"
-#include "catalog/pg_rewrite.h"
-#include "catalog/pg_trigger.h"
 #include "catalog/pg_type.h"
-#include "catalog/pg_user_mapping.h"
 #include "commands/defrem.h"
-#include "commands/extension.h"
 #include "miscadmin.h"
-#include "storage/lmgr.h"
 #include "tcop/cmdtag.h"
 #include "tcop/utility.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
-#include "utils/formatting.h"
 #include "utils/guc.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
+#include "utils/syscache.h"
 
-#include "base/address_list.h"
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/utility.h"
@@ -69,7 +55,6 @@
 #include "ddl/bindings/needed_extension.h"
 #include "ddl/bindings/resolution.h"
 #include "ddl/bindings/simplified.h"
-#include "ddl/catalog/cascade.h"
 #include "ddl/catalog/matview.h"
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/object_name.h"
@@ -81,14 +66,12 @@
 #include "ddl/deparse/suspect.h"
 #include "ddl/deparse/table_rules.h"
 #include "ddl/origin/attribute.h"
-#include "ddl/origin/cascade.h"
 #include "ddl/origin/members.h"
 #include "ddl/origin/object.h"
 #include "ddl/origin/object_clauses.h"
 #include "ddl/origin/restore.h"
 #include "ddl/origin/retry.h"
 #include "ddl/origin/statement.h"
-#include "ddl/origin/table.h"
 #include "ddl/origin/transaction.h"
 #include "ddl/trial/subject.h"
 #include "ddl/trial/trial.h"
@@ -349,8 +332,6 @@ paxos_object_create(PaxosUtility *u, ObjectType type, Node *name, Oid relation, 
  * Changing one
  * ------------------------------------------------------------------
  */
-
-static void check_may_drop(const ObjectAddress *object);
 
 static bool
 renames_within_type(const Node *stmt)
@@ -698,458 +679,6 @@ paxos_object_alter_sequence(PaxosUtility *u, const ObjectAddress *object)
 		AcceptInvalidationMessages();
 	}
 	return paxos_object_change(&others, object);
-}
-
-/* ------------------------------------------------------------------
- * DROP
- * ------------------------------------------------------------------
- */
-
-/* In PostgreSQL's words. */
-static char *
-describe_for_owner(const ObjectAddress *object)
-{
-	const char *kind = paxos_object_kind(object);
-	Oid oid = object->objectId;
-
-	switch (object->classId)
-	{
-		case TypeRelationId:
-			return psprintf("type %s", format_type_be(oid));
-		case ProcedureRelationId:
-			return psprintf("%s %s",
-							get_func_prokind(oid) == PROKIND_AGGREGATE   ? "aggregate"
-							: get_func_prokind(oid) == PROKIND_PROCEDURE ? "procedure"
-																		 : "function",
-							get_func_name(oid));
-		case PolicyRelationId:
-		case RewriteRelationId:
-		case TriggerRelationId:
-			return psprintf("relation %s", get_rel_name(paxos_object_relation(object)));
-		default:
-			return psprintf("%s %s", asc_tolower(kind, strlen(kind)),
-							object->classId == RelationRelationId ? get_rel_name(oid)
-																  : paxos_object_name(object));
-	}
-}
-
-static void
-check_may_drop(const ObjectAddress *object)
-{
-	Oid nsp = paxos_object_schema(object);
-	Oid owner = paxos_object_owner(object);
-
-	/*
-	 * No statement names default privileges.  They go with a schema, whose owner has been checked.  A user mapping has
-	 * rules of its own (ddl/origin/foreign_data.c).
-	 */
-	if (object->classId != DefaultAclRelationId && object->classId != UserMappingRelationId &&
-		!has_privs_of_role(GetUserId(), owner) &&
-		!(OidIsValid(nsp) && PaxosOwnsSchema(nsp, GetUserId())))
-		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-						errmsg("must be owner of %s", describe_for_owner(object))));
-}
-
-/* PostgreSQL records no dependency on a cast, so its users are found by dropping it in a trial. */
-static void
-check_cast_unused(const PaxosDdlOp *op, const ObjectAddress *cast)
-{
-	PAXOS_TRIAL();
-	{
-		PaxosChange *change = paxos_loadable_change(op, cast);
-
-		performDeletion(cast, DROP_RESTRICT, PERFORM_DELETION_QUIETLY);
-		CommandCounterIncrement();
-		paxos_loadable_check(change);
-	}
-	PAXOS_END_TRIAL();
-}
-
-/* This one, which would go with it. */
-static void
-check_no_extension(Oid nsp)
-{
-	Oid extension = get_extension_oid("paxos_ext", false);
-	ObjectAddress schema;
-	ListCell *lc;
-
-	ObjectAddressSet(schema, NamespaceRelationId, nsp);
-	foreach (lc, paxos_object_uses(paxos_object_parts(&schema)))
-	{
-		PaxosUse *use = lfirst(lc);
-
-		if (use->user.classId == ExtensionRelationId && use->user.objectId == extension)
-			ereport(ERROR, (errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
-							errmsg("cannot drop schema %s because extension paxos_ext is in it",
-								   get_namespace_name(nsp)),
-							errhint("Drop the other objects in it instead.  CREATE EXTENSION "
-									"paxos_ext SCHEMA ... installs the extension in another "
-									"schema.")));
-	}
-}
-
-/*
- * Those named and, with CASCADE, what uses them, and the tables that stand in a schema among
- * them; errors for what may not go.
- */
-typedef struct Going
-{
-	List *objects; /* of ObjectAddress * */
-	List *tables;  /* of ObjectAddress * */
-	List *others;  /* of ObjectAddress *, which a later command drops */
-	List *parts;   /* of PaxosUse *, by what ddl/origin/cascade.c drops first */
-} Going;
-
-/* A table goes with its schema and with its parents, and a materialized view also with what its query uses. */
-static bool
-goes_as_a_whole(const PaxosUse *use, Oid table)
-{
-	if (use->used.classId == NamespaceRelationId)
-		return get_rel_namespace(table) == use->used.objectId;
-	if (use->user.classId == RelationRelationId && use->user.objectId == table)
-		return use->user.objectSubId == 0 || paxos_is_matview(table);
-	return use->user.classId == RewriteRelationId;
-}
-
-/* A domain outlives its constraints, a view its defaults, and a composite type or foreign table its attributes. */
-static bool
-leaves_its_object(const ObjectAddress *user)
-{
-	return user->classId == ConstraintRelationId || user->classId == AttrDefaultRelationId ||
-		   (user->objectSubId != 0 && (get_rel_relkind(user->objectId) == RELKIND_COMPOSITE_TYPE ||
-									   paxos_object_is_foreign_table(user)));
-}
-
-static void
-refuse_cascade(const Going *going, const PaxosUse *use, const char *why)
-{
-	ereport(
-		ERROR,
-		(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-		 errmsg("cannot drop %s with CASCADE: %s uses %s",
-				getObjectDescription(
-					linitial(going->others != NIL ? going->others : going->objects), false),
-				getObjectDescription(&use->user, false), getObjectDescription(&use->used, false)),
-		 errdetail_internal("%s", why), errhint("Drop it first, in a separate statement.")));
-}
-
-static void
-add_user(Going *going, PaxosUse *use)
-{
-	ObjectAddress *user = palloc(sizeof(ObjectAddress));
-	PaxosPlace place;
-	int64 altered;
-	int64 id;
-
-	place = paxos_object_place(&use->user, &id);
-	if (place == PAXOS_PLACE_OBJECT && paxos_object_of_id(id, user, &altered))
-	{
-		if (leaves_its_object(&use->user))
-			going->parts = lcons(use, going->parts); /* before the columns of typed tables */
-		else if (!paxos_has_address(going->objects, user->classId, user->objectId))
-			going->objects = lappend(going->objects, user);
-		return;
-	}
-	if (use->user.classId == RewriteRelationId && use->used.classId == RelationRelationId &&
-		paxos_is_consensus_table(use->used.objectId) &&
-		paxos_is_temporary_view(paxos_object_relation(&use->user)))
-		return; /* ddl/apply/temporary.c */
-	if (place != PAXOS_PLACE_TABLE)
-		refuse_cascade(going, use,
-					   "That is local to this node, but the statement runs on all nodes.");
-	ObjectAddressSet(*user, RelationRelationId, paxos_table_relid(id));
-	if (paxos_has_address(going->tables, user->classId, user->objectId))
-		return;
-	if (going->objects != NIL && goes_as_a_whole(use, user->objectId))
-		going->tables = lappend(going->tables, user);
-	else
-		going->parts = lappend(going->parts, use);
-}
-
-static void
-add_users(Going *going)
-{
-	int n;
-
-	do
-	{
-		List *parts = list_copy(going->others);
-		List *uses;
-		ListCell *lc;
-
-		n = list_length(going->objects) + list_length(going->tables);
-		going->parts = NIL;
-		foreach (lc, list_concat_copy(going->objects, going->tables))
-			parts = list_concat(parts, paxos_object_parts(lfirst(lc)));
-		uses = paxos_object_uses(parts);
-		foreach (lc, uses)
-		{
-			ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
-
-			if (!paxos_object_goes_with(user, parts))
-				continue;
-			if (!paxos_is_member(user->classId) &&
-				!paxos_has_address(going->objects, user->classId, user->objectId))
-				going->objects = lappend(going->objects, user);
-			uses = foreach_delete_current (uses, lc);
-		}
-		foreach (lc, uses)
-			add_user(going, lfirst(lc));
-	} while (list_length(going->objects) + list_length(going->tables) > n);
-}
-
-/* Dropping one part can take others along, so the users are looked up again each time. */
-static Going
-drop_parts(List *objects, List *tables, List *others, DropBehavior behavior)
-{
-	for (;;)
-	{
-		Going going = {list_copy(objects), list_copy(tables), others};
-		ListCell *lc;
-
-		add_users(&going);
-		if (behavior == DROP_RESTRICT)
-			paxos_cascade_restrict(objects); /* again, for users that have come meanwhile */
-		if (going.parts == NIL)
-			return going;
-		foreach (lc, going.parts)
-		{
-			if (paxos_cascade_drop_part(lfirst(lc)))
-				break;
-		}
-		if (lc == NULL)
-			refuse_cascade(&going, linitial(going.parts), "That is inherited from another table.");
-	}
-}
-
-/* False if one of the objects has been dropped meanwhile. */
-static bool
-write_drop(PaxosDdlOp *op, const Going *going)
-{
-	StringInfoData sql;
-	ListCell *lc;
-
-	initStringInfo(&sql);
-	op->schema = "";
-	op->owner = GetUserNameFromId(GetUserId(), false);
-	foreach (lc, going->objects)
-	{
-		ObjectAddress *object = lfirst(lc);
-		int64 id = paxos_object_id(object->classId, object->objectId);
-
-		if (id == 0)
-			return false;
-		paxos_object_need(op, id);
-		if (object->classId == DefaultAclRelationId)
-			paxos_deparse_difference(&sql, paxos_deparse_properties(object), NIL);
-		else
-			appendStringInfo(&sql, "%sDROP %s %s", sql.len > 0 ? "; " : "",
-							 paxos_object_kind(object), paxos_object_name(object));
-	}
-	foreach (lc, going->tables)
-	{
-		ObjectAddress *table = lfirst(lc);
-
-		paxos_object_need_table(op, paxos_table_id(table->objectId));
-		appendStringInfo(&sql, "; DROP TABLE %s", paxos_qualified_name(table->objectId));
-	}
-	op->sql = sql.data;
-	return true;
-}
-
-bool
-paxos_object_drop_users(PaxosUtility *u, List *parts)
-{
-	PaxosDdlOp op = {.kind = PAXOS_DDL_DROP_OBJECT};
-	Going going;
-
-	paxos_ddl_continue_as_transaction();
-	going = drop_parts(NIL, NIL, parts, DROP_CASCADE);
-	return going.objects == NIL || (write_drop(&op, &going) && paxos_object_send(u, &op));
-}
-
-/* These objects get a new owner with their relation, which the command would not notice.  So that is checked under its lock. */
-static List *
-owning_relations(const DropStmt *stmt, const List *named)
-{
-	List *relids = NIL;
-	ListCell *lc;
-
-	if (superuser() || (stmt->removeType != OBJECT_POLICY && stmt->removeType != OBJECT_RULE &&
-						stmt->removeType != OBJECT_TRIGGER))
-		return NIL;
-	foreach (lc, named)
-		relids = lappend_oid(relids, paxos_object_relation(lfirst(lc)));
-	return relids;
-}
-
-/* tables: consensus tables that go, too (paxos_object_empty_schemas()). */
-bool
-paxos_object_drop(PaxosUtility *u, DropStmt *stmt, List *named, List *tables)
-{
-	PaxosDdlOp op = {.kind = PAXOS_DDL_DROP_OBJECT};
-	Going going;
-	List *contents = list_copy(tables); /* of a local schema */
-	List *relations;
-	List *cascade;
-	ListCell *lc;
-
-	begin(u);
-	foreach (lc, named)
-	{
-		ObjectAddress *object = lfirst(lc);
-
-		check_may_drop(object);
-		if (object->classId == CastRelationId && !paxos_ddl_lock_before_trial(object))
-			return false;
-		if (object->classId == CastRelationId)
-			check_cast_unused(&op, object);
-		if (object->classId == NamespaceRelationId)
-			check_no_extension(object->objectId);
-		else if (stmt->removeType == OBJECT_SCHEMA && object->classId != DefaultAclRelationId)
-			contents = lappend(contents, object);
-	}
-	cascade = list_concat(paxos_cascade_describe(contents),
-						  paxos_cascade_from(list_concat_copy(named, tables)));
-	if (stmt->behavior == DROP_RESTRICT)
-		paxos_cascade_restrict(named);
-	going = drop_parts(named, tables, NIL, stmt->behavior);
-
-	/* The remaining users of a cast that goes along are found only when it is gone (ddl/bindings/loadable.c). */
-	foreach (lc, stmt->removeType != OBJECT_CAST ? going.objects : NIL)
-	{
-		if (((ObjectAddress *) lfirst(lc))->classId == CastRelationId)
-			paxos_ddl_continue_as_transaction();
-	}
-	if (!write_drop(&op, &going))
-		return false;
-
-	/* Dropping the parts can have taken any time.  From here on, a new owner or schema makes the command fail. */
-	AcceptInvalidationMessages();
-	foreach (lc, named)
-		check_may_drop(lfirst(lc));
-	foreach (lc, tables)
-		paxos_ddl_check_may_drop(((ObjectAddress *) lfirst(lc))->objectId, OBJECT_TABLE);
-	relations = owning_relations(stmt, named);
-	if (relations != NIL)
-		paxos_ddl_continue_as_transaction();
-	if (!paxos_object_send(u, &op))
-		return false;
-	foreach (lc, relations)
-	{
-		if (!PaxosOwnsRelation(lfirst_oid(lc), GetUserId()))
-			aclcheck_error(ACLCHECK_NOT_OWNER, stmt->removeType, get_rel_name(lfirst_oid(lc)));
-	}
-	paxos_ddl_notice_cascade(cascade);
-	return true;
-}
-
-/* The consensus tables that stand in a schema; of ObjectAddress *. */
-static List *
-tables_in(Oid nsp)
-{
-	List *tables = NIL;
-	ListCell *lc;
-
-	foreach (lc, paxos_ddl_texts_of("SELECT t.relid::oid::text FROM paxos.tables t JOIN"
-									" pg_class c ON c.oid = t.relid WHERE c.relnamespace = $1::oid"
-									" ORDER BY t.table_id",
-									nsp))
-		tables = paxos_append_address(tables, RelationRelationId, atooid(lfirst(lc)));
-	return tables;
-}
-
-/*
- * The schema of that name, if the user owns it.  Waits for the transactions that are changing it or putting objects into it.
- * The lock that remains preserves its name and owner, and is not in the learner's way.
- */
-static Oid
-lock_own_schema(const char *name)
-{
-	for (;;)
-	{
-		Oid nsp = get_namespace_oid(name, true);
-
-		if (!OidIsValid(nsp) || !PaxosOwnsSchema(nsp, GetUserId()))
-			return InvalidOid;
-		LockDatabaseObject(NamespaceRelationId, nsp, 0, AccessExclusiveLock);
-		paxos_schema_keep_name(nsp);
-		UnlockDatabaseObject(NamespaceRelationId, nsp, 0, AccessExclusiveLock);
-		if (get_namespace_oid(name, true) == nsp && PaxosOwnsSchema(nsp, GetUserId()))
-			return nsp;
-	}
-}
-
-/*
- * DROP SCHEMA of a schema that is this node's own: what exists on every node in it
- * goes from all of them first, and PostgreSQL drops the rest, here.  False as everywhere.
- */
-bool
-paxos_object_empty_schemas(PaxosUtility *u, DropStmt *stmt)
-{
-	List *tables = NIL;
-	List *objects = NIL;
-	List *seen = NIL;
-	DropStmt *instead = makeNode(DropStmt);
-	PaxosUtility part = *u;
-	ListCell *lc;
-	ListCell *lo;
-
-	foreach (lc, stmt->objects)
-	{
-		Oid nsp = lock_own_schema(strVal(lfirst(lc)));
-		ObjectAddress schema = {NamespaceRelationId, nsp, 0};
-
-		if (!OidIsValid(nsp) && stmt->missing_ok &&
-			!OidIsValid(get_namespace_oid(strVal(lfirst(lc)), true)))
-			continue;
-		if (!OidIsValid(nsp))
-			return true; /* PostgreSQL raises the error */
-		if (list_member_oid(seen, nsp))
-			continue;
-		seen = lappend_oid(seen, nsp);
-		foreach (lo, paxos_object_uses(list_make1(&schema)))
-		{
-			ObjectAddress *user = &((PaxosUse *) lfirst(lo))->user;
-
-			/* Default privileges are in no schema, and need no CASCADE. */
-			if (user->classId == DefaultAclRelationId)
-				objects = lappend(objects, user);
-			else if (stmt->behavior != DROP_CASCADE)
-				return true;
-		}
-		if (stmt->behavior != DROP_CASCADE)
-			continue;
-		check_no_extension(nsp);
-		tables = list_concat(tables, tables_in(nsp));
-		foreach (lo, paxos_object_ids())
-		{
-			ObjectAddress *object = palloc(sizeof(ObjectAddress));
-			int64 altered;
-
-			if (paxos_object_of_id(*(int64 *) lfirst(lo), object, &altered) &&
-				paxos_object_schema(object) == nsp)
-				objects = lappend(objects, object);
-		}
-	}
-	if (objects != NIL)
-		return paxos_object_drop(u, stmt, objects, tables);
-	if (tables == NIL)
-		return true;
-	instead->removeType = OBJECT_TABLE;
-	instead->behavior = DROP_CASCADE;
-	foreach (lc, tables)
-	{
-		RangeVar *rv = paxos_range_var(((ObjectAddress *) lfirst(lc))->objectId);
-
-		instead->objects = lappend(instead->objects,
-								   list_make2(makeString(rv->schemaname), makeString(rv->relname)));
-	}
-	objects = paxos_cascade_describe(tables);
-	part.qc = NULL;
-	paxos_ddl_drop_tables(&part, instead);
-	paxos_ddl_notice_cascade(objects);
-	return true;
 }
 
 /* ------------------------------------------------------------------

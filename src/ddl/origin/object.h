@@ -33,18 +33,6 @@ extern bool paxos_object_change(PaxosUtility *u, const ObjectAddress *object);
 /* Options that would change nothing are left out. */
 extern bool paxos_object_alter_sequence(PaxosUtility *u, const ObjectAddress *object);
 
-/* named: of ObjectAddress *; tables: consensus tables that go, too. */
-extern bool paxos_object_drop(PaxosUtility *u, DropStmt *stmt, List *named, List *tables);
-
-/* For CASCADE: drops what uses 'parts', as steps of a transaction.  The caller drops them, and has checked that it may. */
-extern bool paxos_object_drop_users(PaxosUtility *u, List *parts);
-
-/*
- * DROP SCHEMA ... CASCADE of a schema that is this node's own: what exists on every node in it
- * goes from all of them first, and PostgreSQL drops the rest, here.
- */
-extern bool paxos_object_empty_schemas(PaxosUtility *u, DropStmt *stmt);
-
 /* 0A000 if this is an object that is changed through the log, or part of one. */
 extern void paxos_object_guard(Oid class_id, Oid object_id, bool dropped);
 

@@ -42,6 +42,7 @@
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/object_name.h"
 #include "ddl/catalog/object_use.h"
+#include "ddl/origin/drop.h"
 #include "ddl/origin/object.h"
 #include "ddl/origin/object_clauses.h"
 #include "ddl/origin/object_statement.h"
@@ -51,12 +52,12 @@
 #include "ddl/origin/statement.h"
 #include "ddl/trial/trial.h"
 #include "extensions/record.h"
+#include "privileges/grant.h"
 #include "replicated/database.h"
 #include "sequences/ordered_catalog.h"
 #include "sequences/owned_catalog.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
-#include "privileges/grant.h"
 
 bool
 paxos_replicates_all_ddl(void)
@@ -103,26 +104,6 @@ shared_of(ObjectType type, List *names, bool *others)
 			*others = true;
 	}
 	return result;
-}
-
-/* The two checks that PostgreSQL makes only after it has found the object. */
-static void
-check_drop_type(ObjectType type, const List *objects)
-{
-	ListCell *lc;
-
-	foreach (lc, objects)
-	{
-		Oid oid = ((const ObjectAddress *) lfirst(lc))->objectId;
-
-		if (type == OBJECT_DOMAIN && get_typtype(oid) != TYPTYPE_DOMAIN)
-			ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
-							errmsg("\"%s\" is not a domain", format_type_be(oid))));
-		if (type == OBJECT_FUNCTION && get_func_prokind(oid) == PROKIND_AGGREGATE)
-			ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
-							errmsg("\"%s\" is an aggregate function", get_func_name(oid)),
-							errhint("Use DROP AGGREGATE to drop aggregate functions.")));
-	}
 }
 
 /* It must not become replicated by itself: a node that joins would get it both from the snapshot and from the script. */
@@ -722,9 +703,11 @@ statement(PaxosUtility *u, bool *done)
 			objects = shared_of(s->removeType, s->objects, &others);
 			if (objects == NIL)
 			{
+				bool ours = false;
+
 				if (s->removeType == OBJECT_SCHEMA)
-					*done = paxos_object_empty_schemas(u, s);
-				return false;
+					*done = paxos_drop_local_schemas(u, &ours);
+				return ours;
 			}
 			if (others)
 				ereport(
@@ -732,8 +715,7 @@ statement(PaxosUtility *u, bool *done)
 					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					 errmsg("cannot drop replicated objects and local objects in one statement"),
 					 errhint("Drop them one by one.")));
-			check_drop_type(s->removeType, objects);
-			*done = paxos_object_drop(u, s, objects, NIL);
+			*done = paxos_drop_objects(u, objects);
 			return true;
 		}
 		case T_DropUserMappingStmt:
@@ -743,7 +725,7 @@ statement(PaxosUtility *u, bool *done)
 			if (!find_shared(OBJECT_USER_MAPPING, paxos_mapping_name(s->user, s->servername),
 							 &object))
 				return false;
-			*done = paxos_mapping_drop(u, &object);
+			*done = paxos_drop_objects(u, list_make1(&object));
 			return true;
 		}
 		case T_GrantStmt:

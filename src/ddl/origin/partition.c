@@ -1019,28 +1019,12 @@ paxos_partition_adopt(PaxosUtility *u, AlterTableStmt *stmt)
  * ------------------------------------------------------------------
  */
 
-Oid *
-paxos_partition_drop(PaxosDdlOp *op, const Oid *relids, int *n)
+void
+paxos_partition_drop(PaxosDdlOp *op, Oid relid)
 {
-	int n_named = op->n_tables;
-	List *goes = NIL;
-	Oid *result;
-	ListCell *lc;
+	Oid parent = paxos_tree_parent(relid);
 
-	op->n_tables = 0;
-	op->table_ids = NULL;
-	for (int i = 0; i < n_named; i++)
-	{
-		Oid parent = paxos_tree_parent(relids[i]);
-
-		if (OidIsValid(parent))
-			add_parent(op, parent);
-		paxos_tree_add(op, relids[i], true);
-		goes = list_concat_unique_oid(goes, paxos_with_partitions(relids[i]));
-	}
-	result = palloc_array(Oid, list_length(goes));
-	foreach (lc, goes)
-		result[foreach_current_index(lc)] = lfirst_oid(lc);
-	*n = list_length(goes);
-	return result;
+	if (OidIsValid(parent))
+		add_parent(op, parent);
+	paxos_tree_add(op, relid, true);
 }

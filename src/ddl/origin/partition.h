@@ -43,7 +43,7 @@ extern bool paxos_partition_alter(PaxosAlter *s, const AlterTableStmt *stmt);
  */
 extern void paxos_partition_leave_out_defaults(CreateStmt *stmt);
 
-/* DROP TABLE of these n (in op): what goes with them, as an array, and the rest of op. */
-extern Oid *paxos_partition_drop(PaxosDdlOp *op, const Oid *relids, int *n);
+/* Adds the tables that DROP TABLE of one in a hierarchy concerns. */
+extern void paxos_partition_drop(PaxosDdlOp *op, Oid relid);
 
 #endif /* PAXOS_DDL_ORIGIN_PARTITION_H */

@@ -158,18 +158,6 @@ paxos_tree_add(PaxosDdlOp *op, Oid relid, bool below)
 	}
 }
 
-void
-paxos_tree_add_cascade(PaxosDdlOp *op, const List *objects)
-{
-	ListCell *lc;
-
-	foreach (lc, paxos_cascade_tables(objects))
-	{
-		if (add_one(op, lfirst_oid(lc)))
-			op->flags |= PAXOS_DDL_TREE;
-	}
-}
-
 /* A foreign key does not count: the command finds the table at its other end by itself. */
 void
 paxos_tree_add_dropped(PaxosDdlOp *op, const PaxosEffect *effect)

@@ -29,10 +29,7 @@ extern void paxos_tree_check(PaxosDdlOp *op, const List *relids, const List *sus
  */
 extern void paxos_tree_add(PaxosDdlOp *op, Oid relid, bool below);
 
-/* And about the other tables that DROP ... CASCADE of these objects (ObjectAddress *) reaches. */
-extern void paxos_tree_add_cascade(PaxosDdlOp *op, const List *objects);
-
-/* The same for those that have lost something in a trial, which has ended. */
+/* And about the tables that have lost a column, an index or a default in a trial, which has ended. */
 extern void paxos_tree_add_dropped(PaxosDdlOp *op, const PaxosEffect *effect);
 
 /* 0A000 if one of the statement's tables belongs to somebody else. */

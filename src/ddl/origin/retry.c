@@ -61,7 +61,6 @@
 #include "base/version.h"
 #include "command/command.h"
 #include "command/result.h"
-#include "ddl/apply/drop_events.h"
 #include "ddl/apply/target_schema.h"
 #include "ddl/bindings/binding.h"
 #include "ddl/bindings/loadable.h"
@@ -69,7 +68,6 @@
 #include "ddl/bindings/resolution.h"
 #include "ddl/bindings/since_trial.h"
 #include "ddl/bindings/unused_overloads.h"
-#include "ddl/catalog/cascade.h"
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/schema_names.h"
 #include "ddl/origin/heavy.h"
@@ -131,10 +129,6 @@ static Attempt attempt = {0};
 
 /* Since the last autocommit statement began, this session has executed DDL as a step of a transaction. */
 static bool ran_step = false;
-
-/* The DROP that is running, until its event triggers have fired; and whether they have. */
-static const PaxosUtility *untried_drop = NULL;
-static bool drop_was_tried = false;
 
 /* ------------------------------------------------------------------
  * Sending
@@ -318,31 +312,6 @@ paxos_ddl_continue_as_transaction(void)
 	attempt.heavy = paxos_ddl_in_transaction = true;
 }
 
-/*
- * Other statements fire event triggers in their trial.  DROP needs none otherwise, and is tried on the objects
- * themselves, so that the triggers see what goes.  That waits until the statement has its locks.
- */
-void
-paxos_ddl_try_drop(void)
-{
-	PaxosUtility u;
-
-	if (untried_drop == NULL || paxos_trying)
-		return;
-	u = *untried_drop;
-	u.qc = NULL;
-	paxos_utility_try(&u);
-	untried_drop = NULL;
-	drop_was_tried = true;
-}
-
-void
-paxos_ddl_notice_cascade(const List *descriptions)
-{
-	if (!drop_was_tried)
-		paxos_cascade_notice(descriptions);
-}
-
 int64
 paxos_ddl_unseen(void)
 {
@@ -401,7 +370,6 @@ paxos_ddl_submit(PaxosDdlOp *op)
 	if (!attempt.done && (paxos_casts_have_changed(op) ||
 						  (paxos_ddl_in_transaction && paxos_overloads_have_changed(op))))
 		return false;
-	paxos_ddl_try_drop();
 	if (op->kind != PAXOS_DDL_RAISE)
 	{
 		paxos_ddl_note_issued();
@@ -768,18 +736,10 @@ run_autocommit(PaxosUtility *u, PaxosDdlAttempt function, void *arg)
 void
 paxos_ddl_until_done(PaxosUtility *u, PaxosDdlAttempt function, void *arg)
 {
-	const Node *stmt = u->pstmt->utilityStmt;
 	bool has_triggers = paxos_events_begin();
 	bool outer = paxos_ddl_in_transaction;
-	int outer_names;
+	int outer_names = paxos_trial_watch_schema_names();
 
-	/* The trial of DROP INDEX CONCURRENTLY would block the table.  Parts of a cascade are not the user's statements. */
-	bool tries_drop = paxos_drop_has_events(stmt) && !((const DropStmt *) stmt)->concurrent &&
-					  !paxos_trial_runs(u->query_string);
-
-	if (tries_drop)
-		untried_drop = u;
-	outer_names = paxos_trial_watch_schema_names();
 	PG_TRY();
 	{
 		if (attempt.running)
@@ -793,11 +753,6 @@ paxos_ddl_until_done(PaxosUtility *u, PaxosDdlAttempt function, void *arg)
 	{
 		paxos_ddl_in_transaction = outer;
 		paxos_trial_unwatch_schema_names(outer_names);
-		if (tries_drop)
-		{
-			untried_drop = NULL;
-			drop_was_tried = false;
-		}
 	}
 	PG_END_TRY();
 }

@@ -51,12 +51,6 @@ extern int64 paxos_ddl_unseen(void);
  */
 pg_nodiscard extern bool paxos_ddl_submit(PaxosDdlOp *op);
 
-/* Fires the event triggers of a DROP, once.  Submitting does that, unless the role or settings have to change first. */
-extern void paxos_ddl_try_drop(void);
-
-/* After a DROP: the NOTICE about what has gone with it, unless PostgreSQL has raised it in a trial. */
-extern void paxos_ddl_notice_cascade(const List *descriptions);
-
 /* In an attempt of an autocommit statement: what it does from here on is a transaction. */
 extern void paxos_ddl_continue_as_transaction(void);
 

@@ -2,7 +2,7 @@
  * split_table.c
  *	  Statements that are executed as several, in one transaction.
  *
- * Some clauses of ALTER TABLE can be replicated only by themselves, and a command drops one index or creates one object.
+ * Some clauses of ALTER TABLE can be replicated only by themselves, and a command creates one object.
  * A statement that
  * combines more is split into parts.  Each part is checked and replicated like a statement of the user's, and they take
  * effect together (ddl/origin/transaction.c).
@@ -414,93 +414,6 @@ paxos_split_create_partition(PaxosUtility *u, const CreateStmt *stmt)
 	if (keys == NIL)
 		return false;
 	paxos_ddl_until_done(u, create_partition, &(Partition){create, keys});
-	return true;
-}
-
-/* ---- DROP INDEX ---- */
-
-/* The statements that drop the foreign keys which rest on the index. */
-static List *
-drop_foreign_keys(Oid index)
-{
-	Oid table = IndexGetRelation(index, true);
-	List *parts = NIL;
-	ListCell *lc;
-
-	foreach (lc, OidIsValid(table) ? paxos_fkey_at(table, false) : NIL)
-	{
-		Form_pg_constraint key = (Form_pg_constraint) GETSTRUCT((HeapTuple) lfirst(lc));
-		AlterTableStmt *alter = makeNode(AlterTableStmt);
-		AlterTableCmd *cmd = makeNode(AlterTableCmd);
-
-		if (key->conindid != index || OidIsValid(key->conparentid))
-			continue;
-		paxos_ddl_check_may_drop(index, OBJECT_INDEX);
-		cmd->subtype = AT_DropConstraint;
-		cmd->name = pstrdup(NameStr(key->conname));
-		cmd->behavior = DROP_RESTRICT;
-		alter->objtype = OBJECT_TABLE;
-		alter->relation = kept_name(key->conrelid);
-		alter->cmds = list_make1(cmd);
-		parts = lappend(parts, alter);
-	}
-	return parts;
-}
-
-static List *
-parts_of_drop(const DropStmt *stmt)
-{
-	List *parts = NIL;
-	List *seen = NIL;
-	ListCell *lc;
-
-	foreach (lc, stmt->objects)
-	{
-		Oid index = RangeVarGetRelid(makeRangeVarFromNameList(lfirst(lc)), NoLock, true);
-		DropStmt *part = makeNode(DropStmt);
-
-		if (OidIsValid(index) && list_member_oid(seen, index))
-			continue;
-		seen = lappend_oid(seen, index);
-		if (OidIsValid(index) && stmt->behavior == DROP_CASCADE)
-			parts = list_concat(parts, drop_foreign_keys(index));
-		*part = *stmt;
-		part->objects = list_make1(lfirst(lc));
-		parts = lappend(parts, part);
-	}
-	return parts;
-}
-
-static bool
-drop_indexes(PaxosUtility *u, void *arg)
-{
-	List *parts = parts_of_drop(arg);
-	ListCell *lc;
-
-	run_parts(u, parts);
-	foreach (lc, parts)
-	{
-		AlterTableStmt *alter = lfirst(lc);
-
-		if (IsA(alter, AlterTableStmt))
-			ereport(NOTICE, (errmsg("drop cascades to constraint %s on table %s",
-									linitial_node(AlterTableCmd, alter->cmds)->name,
-									alter->relation->relname)));
-	}
-	return true;
-}
-
-bool
-paxos_split_drop_index(PaxosUtility *u, DropStmt *stmt)
-{
-	if (stmt->concurrent && list_length(stmt->objects) > 1)
-		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("DROP INDEX CONCURRENTLY does not support dropping multiple objects")));
-	if (stmt->concurrent ||
-		(list_length(stmt->objects) == 1 && list_length(parts_of_drop(stmt)) == 1))
-		return false;
-	paxos_ddl_until_done(u, drop_indexes, stmt);
 	return true;
 }
 

@@ -14,7 +14,6 @@ extern bool paxos_split_create_table(PaxosUtility *u, const CreateStmt *stmt, Oi
 extern bool paxos_split_alter_table(PaxosUtility *u, const AlterTableStmt *stmt, Oid table);
 extern bool paxos_split_alter_type(PaxosUtility *u, ObjectAddress *type);
 extern bool paxos_split_create_partition(PaxosUtility *u, const CreateStmt *stmt);
-extern bool paxos_split_drop_index(PaxosUtility *u, DropStmt *stmt);
 
 /* CREATE SCHEMA with elements, in an attempt. */
 extern void paxos_split_create_schema(PaxosUtility *u, const CreateSchemaStmt *stmt);

@@ -287,29 +287,6 @@ paxos_ddl_check_may_drop(Oid relid, ObjectType type)
 		aclcheck_error(ACLCHECK_NOT_OWNER, type, get_rel_name(relid));
 }
 
-/* As PostgreSQL says it of what DROP does not find. */
-void
-paxos_ddl_report_missing(const DropStmt *stmt, const RangeVar *rv)
-{
-	bool table = stmt->removeType != OBJECT_INDEX;
-	const char *what = stmt->removeType == OBJECT_MATVIEW ? "materialized view"
-					   : table                            ? "table"
-														  : "index";
-	const char *name = rv->relname;
-	int sqlstate = table ? ERRCODE_UNDEFINED_TABLE : ERRCODE_UNDEFINED_OBJECT;
-
-	if (rv->schemaname != NULL && !OidIsValid(get_namespace_oid(rv->schemaname, true)))
-	{
-		what = "schema";
-		name = rv->schemaname;
-		sqlstate = ERRCODE_UNDEFINED_SCHEMA;
-	}
-	if (stmt->missing_ok)
-		ereport(NOTICE, (errmsg("%s \"%s\" does not exist, skipping", what, name)));
-	else
-		ereport(ERROR, (errcode(sqlstate), errmsg("%s \"%s\" does not exist", what, name)));
-}
-
 void
 paxos_ddl_check_name_free(const char *name, Oid nsp)
 {

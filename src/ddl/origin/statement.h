@@ -108,9 +108,6 @@ extern void paxos_ddl_refuse_own(Oid table, const char *what);
 /* The advance check for a statement that takes these names, in the schema of the table or in its new one. */
 extern void paxos_alter_ask_members(PaxosAlter *s, Oid nsp, List *names);
 
-/* What DROP names does not exist: says so, as a notice with IF EXISTS. */
-extern void paxos_ddl_report_missing(const DropStmt *stmt, const RangeVar *rv);
-
 /*
  * Makes the command fail if its tables are altered from now on.  The check of their owner must follow, or be made under the
  * same lock: the statement can still have to wait, and the tables can get another owner meanwhile.

@@ -1,14 +1,10 @@
 /*
  * table.c
- *	  Statements through the log, where they are issued: what all have in common,
- *	  CREATE TABLE ... USING paxos, DROP TABLE, CREATE INDEX, DROP INDEX.
+ *	  CREATE TABLE ... USING paxos, where it is issued.
  *
  * A statement is first tried in a subtransaction that is rolled back, so that every
  * ordinary error and every missing privilege comes up before anything is sent.  What
- * was tried is then written down anew from the catalogs (ddl/deparse/table.c).  DROP
- * is not tried, because trying it would lock the table against the learner
- * and its readers for nothing: ownership is checked, and nothing can depend on
- * a consensus table (hooks/guard.c).    Before what creates something is sent, the other
+ * was tried is then written down anew from the catalogs (ddl/deparse/table.c).  Before it is sent, the other
  * members are asked whether they have what it needs (ddl/origin/members.c).  Who is
  * overtaken begins anew (ddl/origin/retry.c).  What is done at the slot: ddl/apply/definition.c.
  *
@@ -36,13 +32,10 @@
 #include "utils/ruleutils.h"
 
 #include "base/utility.h"
-#include "base/version.h"
 #include "command/command.h"
-#include "ddl/apply/foreign_key.h"
 #include "ddl/apply/statement.h"
 #include "ddl/bindings/loadable.h"
 #include "ddl/bindings/reparse.h"
-#include "ddl/catalog/cascade.h"
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/object_name.h"
 #include "ddl/catalog/object_use.h"
@@ -56,7 +49,6 @@
 #include "ddl/origin/inheritance.h"
 #include "ddl/origin/members.h"
 #include "ddl/origin/partition.h"
-#include "ddl/origin/partition_tree.h"
 #include "ddl/origin/retry.h"
 #include "ddl/origin/split_table.h"
 #include "ddl/origin/statement.h"
@@ -302,103 +294,4 @@ void
 paxos_ddl_create_table(PaxosUtility *u, CreateStmt *stmt)
 {
 	paxos_ddl_until_done(u, create_table, paxos_ddl_make_logged(u, (Node *) stmt));
-}
-
-static bool
-drop_tables(PaxosUtility *u, void *arg)
-{
-	DropStmt *stmt = arg;
-	PaxosDdlOp op = {0};
-	StringInfoData sql;
-	Oid *relids = palloc_array(Oid, list_length(stmt->objects));
-	int n_relids;
-	bool tree = false; /* the statement concerns other tables, too */
-	List *named = NIL;
-	List *named_relids = NIL;
-	List *cascade = NIL;
-	ListCell *lc;
-
-	paxos_ddl_begin_statement(u, "DROP TABLE of a consensus table");
-
-	initStringInfo(&sql);
-	appendStringInfo(&sql, "DROP TABLE %s", stmt->missing_ok ? "IF EXISTS " : "");
-	op.kind = PAXOS_DDL_DROP_TABLE;
-	op.owner = GetUserNameFromId(GetUserId(), false);
-	op.schema = NULL;
-	op.table_ids = palloc_array(int64, list_length(stmt->objects));
-
-	foreach (lc, stmt->objects)
-	{
-		RangeVar *rv = makeRangeVarFromNameList(lfirst(lc));
-		Oid relid = RangeVarGetRelid(rv, AccessShareLock, true);
-		ObjectAddress *table = palloc(sizeof(ObjectAddress));
-		char *schema;
-
-		/* Locked while it is looked at, as above. */
-		if (!OidIsValid(relid))
-		{
-			paxos_ddl_report_missing(stmt, rv);
-			continue;
-		}
-		paxos_ddl_check_may_drop(relid, stmt->removeType);
-		paxos_ddl_refuse_own(relid, "DROP TABLE");
-		schema = paxos_schema_of(relid);
-		if (op.schema == NULL)
-			op.schema = schema;
-		appendStringInfo(&sql, "%s%s", op.n_tables > 0 ? ", " : "",
-						 quote_qualified_identifier(schema, paxos_relation_name(relid)));
-		tree |= paxos_in_tree(relid);
-		ObjectAddressSet(*table, RelationRelationId, relid);
-		named = lappend(named, table);
-		named_relids = lappend_oid(named_relids, relid);
-		relids[op.n_tables] = relid;
-		op.table_ids[op.n_tables++] = paxos_known_table_id(relid);
-		UnlockRelationOid(relid, AccessShareLock);
-	}
-	if (stmt->behavior == DROP_CASCADE && !tree)
-		tree = list_difference_oid(paxos_cascade_tables(named), named_relids) != NIL;
-	if (tree)
-		relids = paxos_partition_drop(&op, relids, &n_relids);
-	else
-		n_relids = op.n_tables;
-	if (stmt->behavior == DROP_RESTRICT)
-	{
-		paxos_cascade_restrict(named);
-		paxos_fkey_check_drop(relids, n_relids, false);
-		paxos_object_check_drop(relids, n_relids, false, PAXOS_VERSION_1_2);
-	}
-	else
-	{
-		appendStringInfoString(&sql, " CASCADE");
-		if (tree)
-			paxos_tree_add_cascade(&op, named);
-		cascade = paxos_cascade_from(named);
-	}
-	if (u->qc)
-		SetQueryCompletion(u->qc, CreateCommandTag((Node *) stmt), 0);
-
-	/* Somebody else's DROP may have been applied since the names were looked at
-	 * first: a statement without a name could not be parsed at its slot. */
-	if (op.n_tables == 0)
-		return true;
-
-	/* A table has not stayed locked while the next one was waited for. */
-	paxos_ddl_need_unaltered(&op);
-	foreach (lc, named_relids)
-	{
-		if (get_rel_relkind(lfirst_oid(lc)) == '\0')
-			return false;
-		paxos_ddl_check_may_drop(lfirst_oid(lc), stmt->removeType);
-	}
-	op.sql = sql.data;
-	if (!paxos_ddl_submit(&op))
-		return false;
-	paxos_ddl_notice_cascade(cascade);
-	return true;
-}
-
-void
-paxos_ddl_drop_tables(PaxosUtility *u, DropStmt *stmt)
-{
-	paxos_ddl_until_done(u, drop_tables, stmt);
 }

@@ -18,10 +18,6 @@
  */
 extern void paxos_ddl_create_table(PaxosUtility *u, CreateStmt *stmt);
 
-/* All objects of these are consensus tables / indexes of consensus tables or, with
- * IF EXISTS, missing. */
-extern void paxos_ddl_drop_tables(PaxosUtility *u, DropStmt *stmt);
-
 /* 55000 if a member that can be reached could not carry out this statement, which is one
  * about objects (ddl/apply/object.c): it tries. */
 struct PaxosDdlOp;

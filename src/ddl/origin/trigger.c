@@ -1,6 +1,6 @@
 /*
  * trigger.c
- *	  Users' triggers on consensus tables: CREATE TRIGGER and DROP TRIGGER through the
+ *	  Users' triggers on consensus tables: CREATE TRIGGER through the
  *	  log; and which tables are therefore changed by write sets alone.
  *
  * A trigger fires once, where the statement runs, as part of its transaction; what it
@@ -90,26 +90,6 @@
 #include "tables/restriction.h"
 #include "tables/table.h"
 #include "ddl/catalog/cascade.h"
-
-/* The table that the statement names, open; it must be one whose definition may change. */
-static Relation
-open_named(RangeVar *rv, const char *what)
-{
-	Relation rel = relation_openrv(rv, AccessShareLock);
-
-	paxos_ddl_refuse_own(RelationGetRelid(rel), what);
-	return rel;
-}
-
-/* The command is about the partitions, too. */
-static void
-add_partitions(PaxosDdlOp *op, Relation rel)
-{
-	if (rel->rd_rel->relkind != RELKIND_PARTITIONED_TABLE)
-		return;
-	op->n_tables = 0;
-	paxos_tree_add(op, RelationGetRelid(rel), true);
-}
 
 /*
  * The table in FROM of a constraint trigger becomes the command's last.  Each node would clone a trigger to a new partition
@@ -424,62 +404,4 @@ void
 paxos_ddl_create_trigger(PaxosUtility *u, CreateTrigStmt *stmt)
 {
 	paxos_ddl_until_done(u, create_trigger, stmt);
-}
-
-/* DROP TRIGGER name ON table; the table is a consensus table. */
-static bool
-drop_trigger(PaxosUtility *u, void *arg)
-{
-	DropStmt *stmt = arg;
-	PaxosDdlOp op = {0};
-	List *names = linitial_node(List, stmt->objects);
-	const char *name = strVal(llast(names));
-	RangeVar *table =
-		makeRangeVarFromNameList(list_truncate(list_copy(names), list_length(names) - 1));
-	Relation rel;
-	int64 table_id;
-	Oid trigger;
-
-	if (list_length(stmt->objects) != 1)
-		elog(ERROR, "DROP TRIGGER names %d triggers", list_length(stmt->objects));
-	paxos_ddl_begin_statement(u, "DROP TRIGGER on a consensus table");
-	if (stmt->missing_ok && !OidIsValid(RangeVarGetRelid(table, NoLock, true)))
-	{
-		ereport(NOTICE, (errmsg("relation \"%s\" does not exist, skipping", table->relname)));
-		return true;
-	}
-	rel = open_named(table, "DROP TRIGGER");
-	if (!PaxosOwnsRelation(RelationGetRelid(rel), GetUserId()))
-		aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_TABLE, RelationGetRelationName(rel));
-	trigger = paxos_user_trigger(RelationGetRelid(rel), name);
-	if (OidIsValid(trigger))
-		paxos_check_drop_trigger(trigger, false);
-	if (!OidIsValid(trigger) && !stmt->missing_ok)
-		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_OBJECT),
-						errmsg("trigger \"%s\" for table \"%s\" does not exist", name,
-							   RelationGetRelationName(rel))));
-	table_id = paxos_known_table_id(RelationGetRelid(rel));
-	op.kind = PAXOS_DDL_DROP_TRIGGER;
-	op.schema = paxos_schema_name(RelationGetNamespace(rel));
-	op.owner = GetUserNameFromId(GetUserId(), false);
-	op.n_tables = 1;
-	op.table_ids = &table_id;
-	add_partitions(&op, rel);
-	paxos_ddl_need_unaltered(&op);
-	op.sql = psprintf("DROP TRIGGER %s%s ON %s", stmt->missing_ok ? "IF EXISTS " : "",
-					  quote_identifier(name),
-					  quote_qualified_identifier(op.schema, RelationGetRelationName(rel)));
-	if (u->qc)
-		SetQueryCompletion(u->qc, CMDTAG_DROP_TRIGGER, 0);
-	if (!OidIsValid(trigger))
-		ereport(NOTICE, (errmsg("trigger \"%s\" for relation \"%s\" does not exist, skipping", name,
-								RelationGetRelationName(rel))));
-	relation_close(rel, AccessShareLock);
-	return !OidIsValid(trigger) || paxos_ddl_submit(&op);
-}
-
-void
-paxos_ddl_drop_trigger(PaxosUtility *u, DropStmt *stmt)
-{
-	paxos_ddl_until_done(u, drop_trigger, stmt);
 }

@@ -1,6 +1,6 @@
 /*
  * trigger.h
- *	  Users' triggers on consensus tables: CREATE TRIGGER and DROP TRIGGER through the
+ *	  Users' triggers on consensus tables: CREATE TRIGGER through the
  *	  log; and which tables are therefore changed by write sets alone.
  */
 #ifndef PAXOS_DDL_ORIGIN_TRIGGER_H
@@ -15,6 +15,5 @@ extern void paxos_ddl_check_trigger_name(const char *name);
 
 /* On a consensus table (ddl/origin/trigger.c). */
 extern void paxos_ddl_create_trigger(PaxosUtility *u, CreateTrigStmt *stmt);
-extern void paxos_ddl_drop_trigger(PaxosUtility *u, DropStmt *stmt);
 
 #endif /* PAXOS_DDL_ORIGIN_TRIGGER_H */

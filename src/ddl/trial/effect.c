@@ -10,20 +10,65 @@
 #include "postgres.h"
 
 #include "access/htup_details.h"
+#include "access/table.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/index.h"
+#include "catalog/indexing.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
+#include "catalog/pg_trigger.h"
 #include "storage/ipc.h"
 #include "utils/lsyscache.h"
+#include "utils/rel.h"
 #include "utils/syscache.h"
 
 #include "base/utility.h"
-#include "ddl/trial/effect.h"
 #include "ddl/apply/derived_key.h"
+#include "ddl/catalog/cascade.h"
+#include "ddl/catalog/object_use.h"
+#include "ddl/trial/effect.h"
+#include "tables/table.h"
 
 static PaxosEffect *recording = NULL;
+
+static void
+find_holder(PaxosDropped *dropped)
+{
+	ObjectAddress whole = paxos_cascade_whole(&dropped->object);
+
+	if (memcmp(&whole, &dropped->object, sizeof(whole)) != 0)
+		return;
+	dropped->place = paxos_object_place(&whole, &dropped->id);
+	if (dropped->place == PAXOS_PLACE_TABLE)
+	{
+		ObjectAddressSet(dropped->holder, RelationRelationId, paxos_table_relid(dropped->id));
+		dropped->altered = paxos_table_altered(dropped->id);
+	}
+	else if (dropped->place == PAXOS_PLACE_OBJECT)
+		(void) paxos_object_of_id(dropped->id, &dropped->holder, &dropped->altered);
+}
+
+/*
+ * PostgreSQL locks the table of a trigger that it drops, and all leases would wait for paxos.session.  So a trigger of a
+ * foreign key to it is first moved to the referencing table.
+ */
+static void
+spare_session_table(Oid trigger)
+{
+	Relation catalog = table_open(TriggerRelationId, RowExclusiveLock);
+	HeapTuple row = get_catalog_object_by_oid(catalog, Anum_pg_trigger_oid, trigger);
+	Form_pg_trigger form = row != NULL ? (Form_pg_trigger) GETSTRUCT(row) : NULL;
+
+	if (form != NULL && OidIsValid(form->tgconstrrelid) &&
+		paxos_table_id(form->tgrelid) == PAXOS_SESSION_TABLE_ID)
+	{
+		form->tgrelid = form->tgconstrrelid;
+		CatalogTupleUpdate(catalog, &row->t_self, row);
+		CommandCounterIncrement();
+	}
+	table_close(catalog, RowExclusiveLock);
+}
 
 /* The hook is called before the catalog rows are deleted. */
 static PaxosDropped *
@@ -45,6 +90,9 @@ describe_dropped(const ObjectAddress *object, const ObjectAccessDrop *drop)
 		dropped->table = IndexGetRelation(object->objectId, true);
 		dropped->name = get_rel_name(object->objectId);
 	}
+	find_holder(dropped);
+	if (object->classId == TriggerRelationId)
+		spare_session_table(object->objectId);
 	return dropped;
 }
 
@@ -109,6 +157,41 @@ paxos_effect_created(const PaxosEffect *effect, Oid class_id, Oid object_id, int
 			return true;
 	}
 	return false;
+}
+
+bool
+paxos_effect_has_dropped(const PaxosEffect *effect, const ObjectAddress *object)
+{
+	ListCell *lc;
+
+	foreach (lc, effect->dropped)
+	{
+		if (memcmp(&((PaxosDropped *) lfirst(lc))->object, object, sizeof(ObjectAddress)) == 0)
+			return true;
+	}
+	return false;
+}
+
+bool
+paxos_effect_is_current(const PaxosEffect *effect)
+{
+	ListCell *lc;
+
+	foreach (lc, effect->dropped)
+	{
+		const PaxosDropped *dropped = lfirst(lc);
+		ObjectAddress object;
+		int64 altered;
+
+		if (dropped->place == PAXOS_PLACE_TABLE &&
+			(paxos_table_relid(dropped->id) != dropped->holder.objectId ||
+			 paxos_table_altered(dropped->id) != dropped->altered))
+			return false;
+		if (dropped->place == PAXOS_PLACE_OBJECT &&
+			(!paxos_object_of_id(dropped->id, &object, &altered) || altered != dropped->altered))
+			return false;
+	}
+	return true;
 }
 
 const PaxosDropped *

@@ -8,6 +8,7 @@
 #include "catalog/objectaddress.h"
 
 #include "base/hook_call.h"
+#include "ddl/catalog/object.h"
 
 typedef struct PaxosDropped
 {
@@ -15,6 +16,12 @@ typedef struct PaxosDropped
 	bool is_internal; /* PostgreSQL has dropped it for its own purposes, as to build it again */
 	Oid table;        /* of an index or constraint, which also has a name */
 	char *name;
+
+	/* What it is, or is part of.  PAXOS_PLACE_LOCAL also stands for what only implements another object, as a row type does. */
+	PaxosPlace place;
+	ObjectAddress holder;
+	int64 id;
+	int64 altered; /* of the holder, when the statement had it locked */
 } PaxosDropped;
 
 /* The lists are in the order of events.  A default is created under the address of its column. */
@@ -32,6 +39,11 @@ extern PaxosEffect *paxos_effect_of(PaxosUtility *u);
 /* 'column' is 0 for the whole object. */
 extern bool paxos_effect_created(const PaxosEffect *effect, Oid class_id, Oid object_id,
 								 int column);
+
+extern bool paxos_effect_has_dropped(const PaxosEffect *effect, const ObjectAddress *object);
+
+/* After the trial: are the tables and objects that it has dropped, wholly or in part, still as it found them? */
+extern bool paxos_effect_is_current(const PaxosEffect *effect);
 
 /* The index or constraint of the table that had this name, or NULL. */
 extern const PaxosDropped *paxos_effect_dropped(const PaxosEffect *effect, Oid table,

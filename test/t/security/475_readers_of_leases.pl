@@ -66,6 +66,18 @@ for my $case (
 	$session->close;
 }
 
+# Nor does the trial on the origin wait for them, with everybody else behind it (src/ddl/trial/effect.c).
+for my $ddl ('DROP TABLE s.t', 'DROP SCHEMA s CASCADE')
+{
+	$n1->sql("DROP SCHEMA IF EXISTS s CASCADE; CREATE SCHEMA s; $table", user => 'bob');
+	my $session = start_copy($n1, ++$lock);
+	is($n1->try("SET lock_timeout = '10s'; $ddl", user => 'bob')->{sqlstate}, '00000', "$ddl beside a reader on its node");
+	print { $session->{to} } "\\.\n";
+	is($session->query("ROLLBACK; SELECT pg_advisory_unlock($lock)"), 't', 'which keeps its lock');
+	$session->close;
+}
+$n1->sql('CREATE SCHEMA s');
+
 # The apply worker holds SHARE ROW EXCLUSIVE while a stopped process delays it, and needs ACCESS EXCLUSIVE next.
 $n1->sql("$table; CREATE TABLE s.busy (n int)");
 my ($stopped, $reader) = ($n2->session, $n2->session(user => 'alice'));

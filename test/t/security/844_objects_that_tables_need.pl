@@ -27,8 +27,8 @@ $n1->fails("CREATE OR REPLACE $_", '0A000', qr/would depend on a consensus table
 $n1->fails('ALTER FUNCTION g VOLATILE', '0A000', qr/must remain immutable/, 'the operator of a generated column');
 $n1->fails("DROP INDEX $_ by_a", '2BP01', qr/policy p on table other depends/, "DROP INDEX $_ keeps a policy") for '', 'CONCURRENTLY';
 $n1->sql(q{CREATE MATERIALIZED VIEW m AS SELECT 'by_a'::regclass IS NULL AS a});
-$n1->fails('DROP INDEX by_a CASCADE', '0A000', qr/"m" uses it/, 'CASCADE does not reach another table');
-$n1->sql($_) for 'DROP MATERIALIZED VIEW m', 'DROP INDEX by_a CASCADE';
+$n1->sql('DROP INDEX by_a CASCADE');
+is($c->same_everywhere(q{SELECT to_regclass('m') IS NULL AND count(*) = 0 FROM pg_policy}, 'dependents'), 't', 'CASCADE drops them on all nodes');
 is($n1->sql(q{SELECT count(*) FROM paxos.object WHERE classid = 'pg_policy'::regclass}), 0, 'DROP INDEX leaves no trace of a policy');
 PaxosSchema::resync($c, $n3);
 pass('a member loads a snapshot');
