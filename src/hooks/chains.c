@@ -31,7 +31,6 @@
 #include "ddl/bindings/explicit_operators.h"
 #include "ddl/origin/check_connection.h"
 #include "ddl/origin/events.h"
-#include "ddl/trial/subject.h"
 #include "deadlocks/session.h"
 #include "drain/clients.h"
 #include "drain/joining.h"
@@ -326,7 +325,7 @@ static PaxosAccessHandler *const change_chain[] = {
 	paxos_explicit_operators_access,
 	paxos_journal_drop_access,
 	paxos_cascade_access,
-	paxos_subject_access,
+
 	paxos_effect_access,
 	paxos_reindex_access,
 	paxos_subscribed_access,

@@ -54,7 +54,6 @@
 #include "ddl/origin/retry.h"
 #include "ddl/origin/statement.h"
 #include "ddl/origin/transaction.h"
-#include "ddl/trial/subject.h"
 #include "ddl/trial/trial.h"
 #include "privileges/kept_privileges.h"
 #include "sequences/alter.h"

@@ -66,7 +66,7 @@
 #include "ddl/deparse/table_rules.h"
 #include "ddl/origin/alter_clauses.h"
 #include "ddl/origin/statement.h"
-#include "ddl/trial/subject.h"
+#include "ddl/trial/effect.h"
 #include "extensions/catalog.h"
 #include "indexes/partitioned.h"
 #include "tables/constraint.h"
@@ -710,7 +710,7 @@ deparse_clause(PaxosAlter *s, StringInfo out, AlterTableCmd *cmd, Relation rel, 
 		case AT_AlterColumnType:
 			att = TupleDescAttr(RelationGetDescr(rel), paxos_alter_column(rel, cmd->name) - 1);
 			if (s->new_types == NULL || s->new_types[att->attnum] != att->atttypid)
-				paxos_subject_report_missed(
+				paxos_effect_report_missed(
 					psprintf("type %s", TypeNameToString(castNode(ColumnDef, cmd->def)->typeName)));
 			check_serial(s, rel, att->attnum);
 			appendStringInfo(out, "ALTER COLUMN %s TYPE %s", name,

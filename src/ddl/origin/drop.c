@@ -245,7 +245,7 @@ drop_trigger(PaxosUtility *u, void *arg)
 	if (trigger == NULL)
 		return true;
 	if (trigger->place != PAXOS_PLACE_TABLE)
-		paxos_object_is_gone();
+		paxos_effect_report_missed("the table");
 	table = trigger->holder.objectId;
 	paxos_object_need_table(&op, paxos_known_table_id(table));
 	if (get_rel_relkind(table) == RELKIND_PARTITIONED_TABLE)

@@ -17,6 +17,8 @@
  */
 #include "postgres.h"
 
+#include "catalog/pg_attrdef.h"
+#include "utils/syscache.h"
 #include "access/htup_details.h"
 #include "access/table.h"
 #include "access/xact.h"
@@ -73,7 +75,7 @@
 #include "ddl/origin/retry.h"
 #include "ddl/origin/statement.h"
 #include "ddl/origin/transaction.h"
-#include "ddl/trial/subject.h"
+#include "ddl/trial/effect.h"
 #include "ddl/trial/trial.h"
 #include "gate/domain_constant.h"
 #include "gate/origin.h"
@@ -272,12 +274,12 @@ write_loose_members(PaxosDdlOp *op, Oid family, List *before)
  * event trigger can have given a new object away.
  */
 static bool
-is_other_than_meant(const ObjectAddress *object, Oid nsp, Oid relation, const List *changes)
+is_other_than_meant(const ObjectAddress *object, Oid nsp, Oid relation, const PaxosEffect *effect)
 {
 	return paxos_object_relation(object) != relation ||
 		   ((OidIsValid(nsp) || object->classId == NamespaceRelationId) &&
 			paxos_object_has_owner(object) && !is_owned(object) &&
-			!paxos_subject_created(changes, object));
+			!paxos_effect_created(effect, object->classId, object->objectId, 0));
 }
 
 bool
@@ -310,14 +312,14 @@ paxos_object_create(PaxosUtility *u, ObjectType type, Node *name, Oid relation, 
 	PAXOS_TRIAL();
 	{
 		List *members = OidIsValid(family) ? paxos_deparse_loose_members(family) : NIL;
-		List *changes = paxos_subject_try(&trial_u);
+		const PaxosEffect *effect = paxos_effect_of(&trial_u);
 
 		if (!paxos_object_find(type, name, &object))
 		{
 			if (type != OBJECT_DEFACL) /* which need no row while they are the built-in ones */
 				elog(ERROR, "nothing was made");
 		}
-		else if (is_other_than_meant(&object, nsp, relation, changes))
+		else if (is_other_than_meant(&object, nsp, relation, effect))
 			redirected = true;
 		else
 			write_new(&op, &object, nsp);
@@ -376,6 +378,70 @@ may_change(const Node *stmt, const ObjectAddress *object)
 		   IsA(stmt, AlterUserMappingStmt) || is_owned(object);
 }
 
+/* The subject has been found.  A trial that skipped it would check nothing. */
+static void
+remove_if_exists(Node *stmt)
+{
+	if (IsA(stmt, AlterTableStmt))
+		((AlterTableStmt *) stmt)->missing_ok = false;
+	else if (IsA(stmt, AlterSeqStmt))
+		((AlterSeqStmt *) stmt)->missing_ok = false;
+	else if (IsA(stmt, AlterStatsStmt))
+		((AlterStatsStmt *) stmt)->missing_ok = false;
+	else if (IsA(stmt, RenameStmt))
+		((RenameStmt *) stmt)->missing_ok = false;
+	else if (IsA(stmt, AlterObjectSchemaStmt))
+		((AlterObjectSchemaStmt *) stmt)->missing_ok = false;
+}
+
+/* Attributes and the constraints of a domain stand for their type. */
+static ObjectAddress
+whole_of(ObjectAddress part)
+{
+	HeapTuple constraint = part.classId == ConstraintRelationId
+							   ? SearchSysCacheCopy1(CONSTROID, ObjectIdGetDatum(part.objectId))
+							   : NULL;
+	Oid type = InvalidOid;
+
+	if (part.classId == AttrDefaultRelationId && part.objectSubId != 0)
+		part.classId = RelationRelationId; /* a new one has the address of its column */
+	if (HeapTupleIsValid(constraint))
+		type = ((Form_pg_constraint) GETSTRUCT(constraint))->contypid;
+	else if (part.classId == RelationRelationId &&
+			 get_rel_relkind(part.objectId) == RELKIND_COMPOSITE_TYPE)
+		type = get_rel_type_id(part.objectId);
+	return OidIsValid(type) ? (ObjectAddress){TypeRelationId, type, 0} : part;
+}
+
+/*
+ * Has the trial left the object alone, and changed another one of its catalog?  COMMENT, GRANT and some statements that change
+ * nothing have no effect to look at, so privileges must still be checked by OID.
+ */
+static bool
+has_missed(const PaxosEffect *effect, const ObjectAddress *subject)
+{
+	bool missed = false;
+	ListCell *lc;
+
+	foreach (lc, list_concat(list_concat_copy(effect->created, effect->altered), effect->dropped))
+	{
+		const ObjectAddress *part = lfirst(lc);
+		ObjectAddress changed = whole_of(*part);
+
+		/* Default privileges have no name, and are not reported with their own OID. */
+		if (changed.classId != subject->classId || changed.classId == DefaultAclRelationId)
+			continue;
+		if (changed.objectId == subject->objectId)
+			return false;
+
+		/* An event trigger may well create a table or type, whatever the statement does. */
+		missed |= foreach_current_index(lc) >= list_length(effect->created) ||
+				  part->objectSubId != 0 ||
+				  (part->classId != RelationRelationId && part->classId != TypeRelationId);
+	}
+	return missed;
+}
+
 static bool
 has_name(const ObjectAddress *object, const char *name)
 {
@@ -428,7 +494,7 @@ has_dropped_attributes(const AlterTableStmt *stmt, Oid type)
 
 /*
  * A new owner, schema or name needs more privileges than ownership.  Has the trial given it to this object?  This also covers
- * the statements that can succeed on another object without changing it (ddl/trial/subject.c).
+ * the statements that can succeed on another object without changing it.
  */
 static bool
 has_taken_effect(const Node *stmt, const ObjectAddress *object)
@@ -529,7 +595,7 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 			paxos_object_need_table(&op, *(int64 *) lfirst(lc));
 	}
 
-	(void) paxos_utility_copy(&trial_u);
+	remove_if_exists(paxos_utility_copy(&trial_u));
 	PAXOS_TRIAL();
 	{
 		int nest_level;
@@ -538,10 +604,9 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 
 		if (IsA(stmt, AlterTableStmt) && (op.flags & PAXOS_DDL_VALUES) != 0)
 			paxos_attributes_check_users(object->objectId, (AlterTableStmt *) stmt);
-		if ((paxos_subject_missed(paxos_subject_try(&trial_u), object) &&
-			 !IsA(stmt, CommentStmt)) ||
+		if ((has_missed(paxos_effect_of(&trial_u), object) && !IsA(stmt, CommentStmt)) ||
 			!has_taken_effect(stmt, object))
-			paxos_subject_report_missed(before.name);
+			paxos_effect_report_missed(before.name);
 		if (paxos_owned_by_statement(stmt) != NIL)
 			(void) need_owning_table(&op, object);
 		nest_level = paxos_deparse_begin();

@@ -216,3 +216,11 @@ paxos_effect_rebuilt(const PaxosEffect *effect, Oid table, const char *name)
 
 	return dropped != NULL && dropped->is_internal;
 }
+
+void
+paxos_effect_report_missed(const char *name)
+{
+	ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+					errmsg("the name of %s has passed to another object concurrently", name),
+					errhint("The statement might succeed if retried.")));
+}
