@@ -11,17 +11,21 @@ my %app = (user => 'app');
 my %victim = (user => 'victim');
 $n1->sql('SELECT paxos_replicate_database()');
 $n1->sql('CREATE ROLE app LOGIN; CREATE ROLE victim LOGIN; GRANT CREATE ON DATABASE postgres TO app; GRANT CREATE ON SCHEMA public TO app, victim');
-my ($issuer, $holder) = ($n1->session(%app), $n1->session);
+my ($issuer, $holder, $remote) = ($n1->session(%app), $n1->session, $n2->session);
 
 # The statement waits for the transaction that $held begins, while $meanwhile runs.  Returns its answer.
+# A reader on the other node holds it up after its trial.
 sub delayed
 {
 	my ($held, $statement, $meanwhile) = @_;
-	$holder->query("BEGIN; $held");
+	my $session = $held =~ /^TABLE/ ? $remote : $holder;
+	$n2->sql('SELECT paxos_barrier()');
+	$session->query("BEGIN; $held");
 	$issuer->ask($statement);
+	$n2->poll_sql('SELECT count(*) > 0 FROM pg_locks WHERE NOT granted') if $session == $remote;
 	$n1->poll_sql("SELECT count(*) > 0 FROM pg_stat_activity WHERE pid = $issuer->{pid} AND state = 'active' AND wait_event IS NOT NULL");
-	$n1->sql($meanwhile) if $meanwhile;
-	$holder->query('COMMIT');
+	$n1->sql("SET paxos.table_locks = local; SET lock_timeout = '20s'; $meanwhile") if $meanwhile;
+	$session->query('COMMIT');
 	return $issuer->answer;
 }
 
@@ -34,21 +38,21 @@ sub is_kept
 
 my $GATE = 'CREATE TABLE IF NOT EXISTS gate (a int PRIMARY KEY)';
 $n1->sql("$GATE; CREATE TABLE plain (a int PRIMARY KEY)", %app);
-like(delayed('LOCK gate', 'DROP TABLE plain, gate', 'ALTER TABLE plain OWNER TO victim'), qr/must be owner of table plain/, 'DROP TABLE fails');
+like(delayed('LOCK gate', 'DROP TABLE gate, plain', 'ALTER TABLE plain OWNER TO victim'), qr/must be owner of table plain/, 'DROP TABLE fails');
 is_kept('TABLE plain', 'the new owner keeps the table');
 
 $n1->sql("$GATE; CREATE TABLE tree (a int PRIMARY KEY) PARTITION BY RANGE (a)", %app);
-delayed('LOCK gate', 'DROP TABLE tree, gate', 'ALTER TABLE tree OWNER TO victim');
+delayed('LOCK gate', 'DROP TABLE gate, tree', 'ALTER TABLE tree OWNER TO victim');
 is_kept('TABLE tree', 'and a partitioned table');
 
 $n1->sql("$GATE; CREATE DOMAIN amount AS int; ALTER TABLE gate ADD b amount", %app);
-like(delayed('LOCK gate', 'DROP DOMAIN amount CASCADE', 'ALTER DOMAIN amount OWNER TO victim; CREATE TABLE account (a int PRIMARY KEY, b amount)'),
+like(delayed('TABLE gate', 'DROP DOMAIN amount CASCADE', 'ALTER DOMAIN amount OWNER TO victim; CREATE TABLE account (a int PRIMARY KEY, b amount)'),
 	qr/must be owner of type amount/, 'DROP DOMAIN fails');
 is_kept('SELECT b FROM account', 'a column of the domain is kept');
 
 $_->sql('SET paxos.ddl = tables; CREATE SCHEMA here AUTHORIZATION app') for $c->nodes;
-$n1->sql('CREATE DOMAIN here.d AS int; CREATE TABLE here.moved (a int PRIMARY KEY); ALTER TABLE gate ADD c here.d');
-delayed('LOCK gate', 'DROP SCHEMA here CASCADE', 'ALTER TABLE here.moved SET SCHEMA public');
+$n1->sql('CREATE TABLE here.moved (a int PRIMARY KEY); CREATE DOMAIN here.d AS int; ALTER TABLE gate ADD c here.d');
+delayed('TABLE gate', 'DROP SCHEMA here CASCADE', 'ALTER TABLE here.moved SET SCHEMA public');
 is_kept('TABLE public.moved', 'a table that has left a local schema');
 
 $n1->sql('CREATE DOMAIN price AS int', %app);
