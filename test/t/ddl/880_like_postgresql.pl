@@ -106,6 +106,31 @@ RESET ROLE;
 TABLE t;
 SQL
 
+same('DROP of indexes and triggers', qr/drop cascades to 2 other objects.*"gone" does not exist, skipping/s, <<'SQL');
+SET ROLE ada;
+CREATE TABLE code (a int, b int) PARTITION BY LIST (a);
+CREATE TABLE code1 PARTITION OF code DEFAULT;
+CREATE UNIQUE INDEX code_a ON code (a);
+CREATE INDEX code_b ON code (b);
+GRANT REFERENCES ON code TO bob;
+SET ROLE bob;
+CREATE TABLE coded (a int REFERENCES code (a), i regclass DEFAULT 'code_b');
+DROP INDEX code_a CASCADE;
+DROP TRIGGER IF EXISTS gone ON code;
+SET ROLE ada;
+DROP INDEX code_a;
+DROP INDEX code1_b_idx;
+DROP INDEX CONCURRENTLY code;
+DROP INDEX code1_b_idx, code_a, code_b, code_a CASCADE;
+DROP INDEX CONCURRENTLY IF EXISTS gone;
+DROP TRIGGER IF EXISTS gone ON code;
+DROP MATERIALIZED VIEW code;
+RESET ROLE;
+\d code1
+\d coded
+DROP TABLE IF EXISTS code1, gone, code, coded;
+SQL
+
 # ---- temporary objects (ddl/apply/temporary.c) ----
 
 same('temporary views and functions', qr/\A1\n2\n.*view recent depends on column b.*drop cascades to view recent/s, <<'SQL');
