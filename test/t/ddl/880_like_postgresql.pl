@@ -114,7 +114,7 @@ CREATE UNIQUE INDEX code_a ON code (a);
 CREATE INDEX code_b ON code (b);
 GRANT REFERENCES ON code TO bob;
 SET ROLE bob;
-CREATE TABLE coded (a int REFERENCES code (a), i regclass DEFAULT 'code_b');
+CREATE TABLE coded (a int REFERENCES code (a), i bool DEFAULT ('code_b'::regclass IS NULL));
 DROP INDEX code_a CASCADE;
 DROP TRIGGER IF EXISTS gone ON code;
 SET ROLE ada;

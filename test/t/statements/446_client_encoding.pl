@@ -15,8 +15,9 @@ for my $sql ('UPDATE t SET n = n + 1 WHERE id = 1', 'INSERT INTO t VALUES (2, 0,
 	is($n->sql('SELECT id, n FROM t'), '1|0', '... has changed nothing');
 }
 is($n->sql("$latin INSERT INTO t VALUES ($_, 'a') RETURNING s"), 'a', "text that can be converted: $_") for '3, 0', '4, paxos_position()';
-$n->fails("$latin $_", '40003', qr/had been committed/, $_) for q{SELECT current FROM paxos_kv_put('k', to_jsonb(chr(8364)))}, 'DROP TABLE t CASCADE';
-is($n->sql(q{SELECT count(*), to_regclass('t') FROM paxos.kv}), '1|', '... have taken effect');
+$n->fails("$latin SELECT current FROM paxos_kv_put('k', to_jsonb(chr(8364)))", '40003', qr/had been committed/, 'the result of a function');
+$n->fails("$latin DROP TABLE t CASCADE", '22P05', qr/no equivalent/, 'the notice of DROP');
+is($n->sql(q{SELECT count(*), to_regclass('t') FROM paxos.kv}), '1|t', 'only the first has taken effect');
 
 # The input of jsonb has the same SQLSTATE.
 $n->sql('CREATE TABLE doc (id int PRIMARY KEY, raw text CHECK (raw::jsonb IS NOT NULL))');
