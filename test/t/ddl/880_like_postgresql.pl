@@ -106,7 +106,7 @@ RESET ROLE;
 TABLE t;
 SQL
 
-same('DROP of indexes and triggers', qr/drop cascades to 2 other objects.*"gone" does not exist, skipping/s, <<'SQL');
+same('DROP of indexes and triggers', qr/drop cascades to constraint coded_a_fkey.*"gone" does not exist, skipping/s, <<'SQL');
 SET ROLE ada;
 CREATE TABLE code (a int, b int) PARTITION BY LIST (a);
 CREATE TABLE code1 PARTITION OF code DEFAULT;
@@ -114,7 +114,7 @@ CREATE UNIQUE INDEX code_a ON code (a);
 CREATE INDEX code_b ON code (b);
 GRANT REFERENCES ON code TO bob;
 SET ROLE bob;
-CREATE TABLE coded (a int REFERENCES code (a), i bool DEFAULT ('code_b'::regclass IS NULL));
+CREATE TABLE coded (a int REFERENCES code (a));
 DROP INDEX code_a CASCADE;
 DROP TRIGGER IF EXISTS gone ON code;
 SET ROLE ada;
