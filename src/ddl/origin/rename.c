@@ -226,36 +226,24 @@ paxos_rename_comment(PaxosUtility *u, CommentStmt *stmt, Oid table, Oid relid)
 			appendStringInfo(&s.sql, "SEQUENCE %s", paxos_ddl_sequence_name(relid));
 			break;
 		case OBJECT_COLUMN:
-			if (get_attnum(table, part) == InvalidAttrNumber)
-				ereport(ERROR,
-						(errcode(ERRCODE_UNDEFINED_COLUMN),
-						 errmsg("column \"%s\" of relation \"%s\" does not exist", part, s.name)));
 			appendStringInfo(&s.sql, "COLUMN %s.%s", paxos_alter_qualified(&s),
 							 quote_identifier(part));
 			break;
 		case OBJECT_TABCONSTRAINT:
-			(void) get_relation_constraint_oid(table, part, false);
 			paxos_fkey_refuse_derived(table, part);
 			appendStringInfo(&s.sql, "CONSTRAINT %s ON %s", quote_identifier(part),
 							 paxos_alter_qualified(&s));
 			break;
 		case OBJECT_TRIGGER:
-			(void) get_trigger_oid(table, part, false);
 			paxos_ddl_check_trigger_name(part);
 			appendStringInfo(&s.sql, "TRIGGER %s ON %s", quote_identifier(part),
 							 paxos_alter_qualified(&s));
 			break;
 		case OBJECT_POLICY:
-			(void) get_relation_policy_oid(table, part, false);
 			appendStringInfo(&s.sql, "POLICY %s ON %s", quote_identifier(part),
 							 paxos_alter_qualified(&s));
 			break;
 		default:
-			if (stmt->objtype != get_relkind_objtype(get_rel_relkind(relid)))
-				ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
-								stmt->objtype == OBJECT_INDEX
-									? errmsg("\"%s\" is not an index", get_rel_name(relid))
-									: errmsg("\"%s\" is not a table", get_rel_name(relid))));
 			appendStringInfo(&s.sql, "%s %s",
 							 stmt->objtype == OBJECT_INDEX     ? "INDEX"
 							 : stmt->objtype == OBJECT_MATVIEW ? "MATERIALIZED VIEW"
