@@ -697,7 +697,6 @@ paxos_handle_statement(PaxosUtility *u)
 			{
 				RangeVar *parent = linitial_node(RangeVar, stmt->inhRelations);
 
-				(void) RangeVarGetCreationNamespace(stmt->relation); /* its error comes first */
 				if (OidIsValid(owner_of_name(parent)))
 				{
 					if (!paxos_split_create_partition(u, stmt))

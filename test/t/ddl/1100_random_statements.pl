@@ -33,23 +33,21 @@ my $ERROR_OF_ROWS = qr/^(?:2[23]|44|P0)/;
 my @KNOWN = (
 	[ qr/nextval/, qr/0A000 sequence .* cannot be used by a consensus table/ ],
 	[ qr/^ALTER TABLE/, qr/0A000 cannot validate a foreign key while the rows/ ],
-	[ qr/^ALTER INDEX .* SET/, qr/0A000 this form of ALTER INDEX on an index of a partitioned table/ ],
 	[ qr/^ALTER SEQUENCE .* OWNED BY/, qr/0A000 this change of a sequence/ ],
 	[ qr/^ALTER SEQUENCE .* SET SCHEMA/, qr/0A000 SET SCHEMA is not supported/ ],
-	[ qr/FUNCTION|INDEX/, qr/0A000 not every node could execute function/ ],
-	[ qr/ TYPE /, qr/0A000 cannot alter type of a column used in foreign key/ ],
-	[ qr/^(?:ALTER|CREATE|DROP)/, qr/0A000 cannot alter consensus tables of several owners/ ],
+	[ qr/FUNCTION|INDEX|EXCLUDE/, qr/0A000 not every node could execute function/ ],
+	[ qr/ALTER|CREATE|DROP/, qr/0A000 cannot alter consensus tables of several owners/ ],
 	[ qr/^ALTER TYPE/, qr/0A000 cannot alter type .* uses its values as a whole/ ],
 	[ qr/^CREATE OR REPLACE VIEW/, qr/0A000 view .* would depend on itself/ ],
 	[ qr/SET SCHEMA/, qr/55000 .* has no USAGE privilege on schema/ ],
-	[ qr/ADD COLUMN .* (?:\w*serial|IDENTITY)/, qr/42501 permission denied for schema/ ],    # the table's owner lacks CREATE
-	[ qr/^ALTER TABLE .* TYPE /, qr/42501 permission denied for table/ ],
-	[ qr/ADD COLUMN .* DEFAULT/, qr/22001 value too long/ ],    # even if there are no rows
+	[ qr/ALTER (\w+) TYPE .* ALTER \1 TYPE /, qr/22000 the rows of table/ ],
+	[ qr/DELETE|MERGE|SELECT/, qr/0A000 cannot delete or lock rows .* which has no columns/ ],
 
 	[ qr/^(?:ALTER|CREATE)/, qr/(?:22000|23502) the rows of table .* do not allow/, $ERROR_OF_ROWS ],
 
 	# The statement has two faults, and each side reports another.
 	[ qr/^(?:ALTER|CREATE|DROP)/, qr/ERROR (?:0A|2B|3F|42|55)/, qr/42501|55006/ ],
+	[ qr/^CREATE/, qr/ERROR 42501/, qr/3F000/ ],
 	[ qr/^INSERT .*\), \(/, qr/ERROR 2[23]/, qr/^2[23]/ ],
 	[ qr/^ALTER TABLE .*, (?:ADD|ALTER|DROP|VALIDATE) /, qr/ERROR (?:0A|2|42|55)/, qr/^(?:0A|2|42|55)/ ],
 );
