@@ -962,6 +962,18 @@ paxos_deparse_rest(Oid relid)
 	return paxos_ddl_texts_of(paxos_rest_query, relid);
 }
 
+void
+paxos_deparse_storage(StringInfo out, const char *table, const FormData_pg_attribute *att)
+{
+	if (!att->attisdropped && att->attstorage != get_typstorage(att->atttypid))
+		appendStringInfo(out, "; ALTER TABLE %s ALTER COLUMN %s SET STORAGE %s", table,
+						 quote_identifier(NameStr(att->attname)),
+						 att->attstorage == TYPSTORAGE_PLAIN      ? "PLAIN"
+						 : att->attstorage == TYPSTORAGE_EXTERNAL ? "EXTERNAL"
+						 : att->attstorage == TYPSTORAGE_MAIN     ? "MAIN"
+																  : "EXTENDED");
+}
+
 /* The names that a table takes in its schema; not of sequences, which give way. */
 List *
 paxos_ddl_names_taken(Oid relid)

@@ -42,6 +42,10 @@ extern void paxos_ddl_warn_of_default(const char *column, Node *expr);
 extern void paxos_deparse_column(StringInfo out, Relation rel, AttrNumber attnum, bool spread,
 								 const char *instead);
 
+/* Appends a further statement if the column has another storage mode than its type. */
+extern void paxos_deparse_storage(StringInfo out, const char *table,
+								  const FormData_pg_attribute *att);
+
 /* 0A000 unless a column of a consensus table may have this type. */
 extern void paxos_ddl_check_type(const char *column, Oid type);
 

@@ -456,12 +456,7 @@ complete_column(StringInfo more, const char *table, Relation rel, const char *na
 		appendStringInfo(more, "%s SET DEFAULT %s", alter, deparse_default(rel, attnum));
 	else if (sets_default)
 		appendStringInfo(more, "%s DROP DEFAULT", alter);
-	if (att->attstorage != get_typstorage(att->atttypid))
-		appendStringInfo(more, "%s SET STORAGE %s", alter,
-						 att->attstorage == TYPSTORAGE_PLAIN      ? "PLAIN"
-						 : att->attstorage == TYPSTORAGE_EXTERNAL ? "EXTERNAL"
-						 : att->attstorage == TYPSTORAGE_MAIN     ? "MAIN"
-																  : "EXTENDED");
+	paxos_deparse_storage(more, table, att);
 }
 
 static bool

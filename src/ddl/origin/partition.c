@@ -191,6 +191,24 @@ deparse_sequences(StringInfo out, Oid relid, const char *table)
 	table_close(rel, NoLock);
 }
 
+/* A table as it is before it joins a tree. */
+static void
+deparse_alone(StringInfo out, Relation rel, bool if_not_exists)
+{
+	Oid relid = RelationGetRelid(rel);
+	ListCell *lc;
+
+	paxos_partition_append(out, paxos_deparse_table(relid, NULL, if_not_exists, false, false));
+	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
+		paxos_deparse_storage(out, paxos_qualified_name(relid),
+							  TupleDescAttr(RelationGetDescr(rel), i));
+	foreach (lc, RelationGetIndexList(rel))
+	{
+		if (!OidIsValid(get_index_constraint(lfirst_oid(lc))))
+			paxos_partition_append(out, paxos_deparse_partition_index(lfirst_oid(lc)));
+	}
+}
+
 /* Returns the names that it takes. */
 static List *
 deparse_partition(PaxosDdlOp *op, Oid relid, Oid parent, bool if_not_exists)
@@ -199,15 +217,9 @@ deparse_partition(PaxosDdlOp *op, Oid relid, Oid parent, bool if_not_exists)
 	char *table = paxos_qualified_name(relid);
 	Relation rel = table_open(relid, NoLock);
 	StringInfoData out;
-	ListCell *lc;
 
 	initStringInfo(&out);
-	paxos_partition_append(&out, paxos_deparse_table(relid, NULL, if_not_exists, false, false));
-	foreach (lc, RelationGetIndexList(rel))
-	{
-		if (!OidIsValid(get_index_constraint(lfirst_oid(lc))))
-			paxos_partition_append(&out, paxos_deparse_partition_index(lfirst_oid(lc)));
-	}
+	deparse_alone(&out, rel, if_not_exists);
 	table_close(rel, NoLock);
 	paxos_partition_append(&out, psprintf("ALTER TABLE %s ATTACH PARTITION %s %s",
 										  paxos_qualified_name(parent), table,
@@ -959,7 +971,6 @@ adopt(PaxosUtility *u, void *arg)
 		int nest_level = paxos_deparse_begin();
 		ObjectAddress object = {RelationRelationId, relid, 0};
 		StringInfoData out;
-		ListCell *lc;
 
 		paxos_ddl_check_owner(relid); /* again, under the lock */
 		if (!is_empty_and_local(relid))
@@ -971,14 +982,9 @@ adopt(PaxosUtility *u, void *arg)
 		op.schema = paxos_schema_name(RelationGetNamespace(rel));
 		op.owner = GetUserNameFromId(rel->rd_rel->relowner, false);
 		initStringInfo(&out);
-		paxos_partition_append(&out, paxos_deparse_table(relid, NULL, false, false, false));
+		deparse_alone(&out, rel, false);
 		if (paxos_has_origin_only(rel))
 			paxos_rehearse_table(relid, paxos_deparse_table(relid, NULL, false, false, false));
-		foreach (lc, RelationGetIndexList(rel))
-		{
-			if (!OidIsValid(get_index_constraint(lfirst_oid(lc))))
-				paxos_partition_append(&out, paxos_deparse_partition_index(lfirst_oid(lc)));
-		}
 		deparse_owned_sequences(&out, relid);
 		deparse_security(&out, rel);
 		op.sql = out.data;

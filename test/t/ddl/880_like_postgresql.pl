@@ -218,6 +218,16 @@ INSERT INTO mix VALUES (1, '{a}', '{b}', '(2)', '{(3)}');
 TABLE mix;
 SQL
 
+same('partitions inherit the storage mode', qr/\Aee\|mm\n+\z/, <<'SQL');
+CREATE TABLE blob (id int PRIMARY KEY, gone int, a text, b text) PARTITION BY LIST (id);
+ALTER TABLE blob DROP gone, ALTER a SET STORAGE EXTERNAL, ALTER b SET STORAGE MAIN;
+CREATE INDEX ON blob (b);
+CREATE TABLE blobs PARTITION OF blob FOR VALUES IN (1, 2) PARTITION BY LIST (id);
+CREATE TABLE blob1 PARTITION OF blobs FOR VALUES IN (1);
+SELECT string_agg(attstorage::text, '') FILTER (WHERE attname = 'a'), string_agg(attstorage::text, '') FILTER (WHERE attname = 'b')
+FROM pg_attribute WHERE attrelid IN ('blobs'::regclass, 'blob1'::regclass);
+SQL
+
 $n1->sql('CREATE FUNCTION label(bag) RETURNS int IMMUTABLE LANGUAGE sql RETURN $1.id');
 like($n1->try("CREATE INDEX ON bag $_")->{err}, qr/0A000: a whole-row reference in an index/, "an index cannot have $_")
   for '(label(bag))', '(label(bag.*))', '((bag.label))', '(id) WHERE bag IS NOT NULL';
