@@ -30,22 +30,17 @@
 #include "utils/rel.h"
 
 #include "base/compat.h"
-#include "base/utility.h"
 #include "command/command.h"
-#include "ddl/apply/statement.h"
+#include "ddl/catalog/object.h"
 #include "ddl/deparse/query.h"
-#include "ddl/deparse/table_rules.h"
 #include "ddl/origin/members.h"
 #include "ddl/origin/partition_tree.h"
-#include "ddl/origin/retry.h"
 #include "ddl/origin/statement.h"
-#include "ddl/trial/trial.h"
 #include "indexes/library.h"
 #include "indexes/partitioned.h"
+#include "indexes/pending.h"
 #include "tables/foreign_key.h"
 #include "tables/table.h"
-#include "indexes/pending.h"
-#include "ddl/catalog/object.h"
 
 /* A name that a statement takes in the schema of a table . */
 typedef struct NameTaken
@@ -191,8 +186,7 @@ is_rival(Oid adopted, Oid other)
 {
 	bool has_constraint = OidIsValid(get_index_constraint(other));
 
-	if (OidIsValid(paxos_tree_parent(other)) || paxos_index_is_pending(other) ||
-		!have_same_key(adopted, other))
+	if (OidIsValid(paxos_tree_parent(other)) || !have_same_key(adopted, other))
 		return false;
 	return has_constraint || (OidIsValid(get_index_constraint(adopted)) &&
 							  !OidIsValid(get_index_constraint(paxos_tree_parent(adopted))));
@@ -249,6 +243,8 @@ paxos_deparse_partition_indexes(StringInfo out, const PaxosEffect *effect, Oid t
 			Oid index = lfirst_oid(li);
 			Oid parent = paxos_tree_parent(index);
 
+			if (OidIsValid(parent) && paxos_index_is_pending(index))
+				paxos_object_is_gone(); /* it came before the partition was locked */
 			if (is_new(effect, index))
 				deparse_one(out, index, lfirst_oid(lc), lfirst_oid(lc) == target);
 			if (OidIsValid(parent) && is_new(effect, parent))

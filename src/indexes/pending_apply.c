@@ -1,6 +1,6 @@
 /*
  * pending_apply.c
- *	  Pending indexes (indexes/pending.c) in the learner: DDL adopts them, or they are dropped.
+ *	  Pending indexes (indexes/pending.c) in DDL and in the learner: they are adopted, or dropped.
  *
  * An index that nobody needs is dropped in the steps of PostgreSQL's DROP INDEX CONCURRENTLY: it becomes invalid,
  * then dead, and is then deleted.  Between two steps all transactions that had the table locked must have ended.  The
@@ -25,6 +25,7 @@
 #include "catalog/pg_rewrite.h"
 #include "catalog/pg_statistic_ext.h"
 #include "catalog/pg_trigger.h"
+#include "catalog/pg_inherits.h"
 #include "commands/cluster.h"
 #include "commands/comment.h"
 #include "commands/tablecmds.h"
@@ -223,6 +224,44 @@ paxos_pending_make_way(const PaxosDdlOp *op)
 	{
 		if (is_in_the_way(op, lfirst_oid(lc)) && lock_pending(lfirst_oid(lc), AccessExclusiveLock))
 			delete_index(lfirst_oid(lc), 0);
+	}
+}
+
+static void
+delete_in_trial(Oid index)
+{
+	Oid table = IndexGetRelation(index, true);
+
+	if (OidIsValid(table))
+		LockRelationOid(table, AccessExclusiveLock);
+	if (paxos_index_is_pending(index))
+		delete_index(index, 0);
+}
+
+void
+paxos_pending_leave_table(Oid table)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_pending_indexes())
+	{
+		if (list_member_oid(find_all_inheritors(table, NoLock, NULL),
+							IndexGetRelation(lfirst_oid(lc), true)))
+			delete_in_trial(lfirst_oid(lc));
+	}
+}
+
+/* One that is still being built depends on what it uses, as in PostgreSQL. */
+void
+paxos_pending_leave_objects(bool of_extensions)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_pending_indexes())
+	{
+		if (!paxos_pending_has_builder(lfirst_oid(lc)) &&
+			is_within(of_extensions ? REACH_EXTENSIONS : REACH_REPLICATED, lfirst_oid(lc)))
+			delete_in_trial(lfirst_oid(lc));
 	}
 }
 

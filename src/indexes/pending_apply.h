@@ -12,6 +12,10 @@
 /* Drops the pending indexes that could change the outcome of this command, which has locked its tables. */
 extern void paxos_pending_make_way(const PaxosDdlOp *op);
 
+/* Likewise in a trial: those of a table and its children, and those that use objects which the statement could drop. */
+extern void paxos_pending_leave_table(Oid table);
+extern void paxos_pending_leave_objects(bool of_extensions);
+
 /*
  * Before a command, and after it has failed and been rolled back.  If a builder has created an index in its way
  * meanwhile, the error may be this node's alone, and the slot must be retried.

@@ -36,16 +36,13 @@
 #include "base/address_list.h"
 #include "base/compat.h"
 #include "base/settings.h"
-#include "base/utility.h"
 #include "command/command.h"
 #include "ddl/apply/temporary.h"
 #include "ddl/bindings/loadable.h"
 #include "ddl/catalog/cascade.h"
 #include "ddl/catalog/object.h"
-#include "ddl/catalog/object_name.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/deparse/catalog.h"
-#include "ddl/deparse/query.h"
 #include "ddl/origin/cascade.h"
 #include "ddl/origin/drop.h"
 #include "ddl/origin/object.h"
@@ -57,6 +54,7 @@
 #include "extensions/record.h"
 #include "indexes/library.h"
 #include "indexes/pending.h"
+#include "indexes/pending_apply.h"
 #include "session/command_lock.h"
 #include "table_locks/trial_locks.h"
 #include "tables/inheritance.h"
@@ -125,6 +123,10 @@ paxos_drop_try(PaxosUtility *u, const List *tables)
 	PAXOS_TRIAL();
 	{
 		paxos_trial_share_locks();
+		if (tables == NIL)
+			paxos_pending_leave_objects(!IsA(stmt, DropStmt) ||
+										((DropStmt *) stmt)->removeType == OBJECT_EXTENSION ||
+										((DropStmt *) stmt)->removeType == OBJECT_SCHEMA);
 
 		/* DROP TRIGGER would begin with a weaker lock, and two of them would deadlock. */
 		foreach (lc, tables)

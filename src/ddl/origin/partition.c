@@ -66,44 +66,40 @@
 #include "utils/rel.h"
 
 #include "base/compat.h"
-#include "base/error.h"
 #include "base/subtransaction.h"
 #include "base/utility.h"
 #include "command/command.h"
 #include "convert/conversion_lock.h"
 #include "ddl/bindings/callees.h"
 #include "ddl/bindings/loadable.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
+#include "ddl/catalog/stored_tree.h"
 #include "ddl/deparse/query.h"
 #include "ddl/deparse/table.h"
 #include "ddl/deparse/table_query.h"
 #include "ddl/deparse/table_rules.h"
 #include "ddl/origin/clauses.h"
+#include "ddl/origin/events.h"
+#include "ddl/origin/members.h"
 #include "ddl/origin/partition.h"
 #include "ddl/origin/partition_tree.h"
 #include "ddl/origin/restore.h"
 #include "ddl/origin/retry.h"
 #include "ddl/origin/statement.h"
 #include "ddl/origin/transaction.h"
-#include "ddl/origin/trigger.h"
 #include "ddl/trial/rehearse.h"
-#include "ddl/trial/scratch_name.h"
+#include "ddl/trial/scratch_storage.h"
 #include "ddl/trial/trial.h"
 #include "indexes/partitioned.h"
+#include "indexes/pending_apply.h"
 #include "privileges/deparse.h"
 #include "privileges/kept_privileges.h"
 #include "sequences/owned_catalog.h"
+#include "table_locks/trial_locks.h"
 #include "tables/foreign_key.h"
 #include "tables/inheritance.h"
 #include "tables/origin_only.h"
 #include "tables/table.h"
-#include "ddl/origin/events.h"
-#include "ddl/catalog/stored_tree.h"
-#include "table_locks/trial_locks.h"
-#include "ddl/trial/scratch_storage.h"
-#include "ddl/origin/foreign_key.h"
-#include "ddl/origin/members.h"
 
 /* ------------------------------------------------------------------
  * Trees
@@ -788,6 +784,7 @@ try_attach(PaxosAlter *s, PaxosUtility *u, void *arg)
 	/* The rows of a local table are not hidden. */
 	if (get_rel_relkind(child) == RELKIND_RELATION && !paxos_is_temporary_relation(child))
 		check_partition(child);
+	paxos_pending_leave_table(child);
 
 	paxos_alter_execute(s, u, stmt->relation);
 	check_partition(child);

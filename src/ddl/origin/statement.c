@@ -31,16 +31,17 @@
 #include "ddl/origin/partition_tree.h"
 #include "ddl/origin/retry.h"
 #include "ddl/origin/statement.h"
-#include "indexes/library.h"
-#include "indexes/pending.h"
-#include "privileges/owner_privileges.h"
-#include "tables/table.h"
-#include "ddl/trial/scratch_storage.h"
-#include "table_locks/trial_locks.h"
-#include "ddl/trial/trial.h"
-#include "indexes/partitioned.h"
-#include "sequences/alter.h"
 #include "ddl/origin/transaction.h"
+#include "ddl/trial/scratch_storage.h"
+#include "ddl/trial/trial.h"
+#include "indexes/library.h"
+#include "indexes/partitioned.h"
+#include "indexes/pending.h"
+#include "indexes/pending_apply.h"
+#include "privileges/owner_privileges.h"
+#include "sequences/alter.h"
+#include "table_locks/trial_locks.h"
+#include "tables/table.h"
 
 /* ------------------------------------------------------------------
  * A statement about one table
@@ -133,6 +134,10 @@ paxos_alter_try(PaxosAlter *s, LOCKMODE mode, bool below, PaxosAlterTrial trial,
 		paxos_scratch_storage_begin(copy.pstmt->utilityStmt);
 		LockRelationOid(s->table, mode);
 		tried = is_unaltered(s);
+		if (tried &&
+			(mode == AccessExclusiveLock ||
+			 (mode >= ShareLock && get_rel_relkind(s->table) == RELKIND_PARTITIONED_TABLE)))
+			paxos_pending_leave_table(s->table);
 		if (tried)
 			trial(s, &copy, arg);
 	}

@@ -228,6 +228,27 @@ SELECT string_agg(attstorage::text, '') FILTER (WHERE attname = 'a'), string_agg
 FROM pg_attribute WHERE attrelid IN ('blobs'::regclass, 'blob1'::regclass);
 SQL
 
+# The nodes keep such an index for a moment (indexes/pending.c).
+same('DDL right after DROP INDEX CONCURRENTLY', qr/\Aleaf_id_v_idx\nleaf_pkey\nleaf_v_idx\n+\z/, <<'SQL');
+CREATE EXTENSION pg_trgm;
+CREATE TABLE stem (id int PRIMARY KEY, v text, w text) PARTITION BY LIST (id);
+CREATE INDEX ON stem (v);
+CREATE TABLE leaf (id int PRIMARY KEY, v text, w int);
+CREATE INDEX brief ON leaf USING gin (v gin_trgm_ops);
+DROP INDEX CONCURRENTLY brief;
+DROP EXTENSION pg_trgm;
+CREATE INDEX brief ON leaf ((w + 1));
+DROP INDEX CONCURRENTLY brief;
+ALTER TABLE leaf ALTER w TYPE text;
+CREATE INDEX brief ON leaf (v);
+DROP INDEX CONCURRENTLY brief;
+ALTER TABLE stem ATTACH PARTITION leaf FOR VALUES IN (1);
+CREATE INDEX brief ON leaf (id, v);
+DROP INDEX CONCURRENTLY brief;
+CREATE INDEX ON stem (id, v);
+SELECT indexname FROM pg_indexes WHERE tablename = 'leaf' ORDER BY 1;
+SQL
+
 $n1->sql('CREATE FUNCTION label(bag) RETURNS int IMMUTABLE LANGUAGE sql RETURN $1.id');
 like($n1->try("CREATE INDEX ON bag $_")->{err}, qr/0A000: a whole-row reference in an index/, "an index cannot have $_")
   for '(label(bag))', '(label(bag.*))', '((bag.label))', '(id) WHERE bag IS NOT NULL';
