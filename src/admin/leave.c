@@ -42,7 +42,6 @@
 #include "admin/form.h"
 #include "admin/form_node.h"
 #include "base/alarm.h"
-#include "base/error.h"
 #include "base/hold_off.h"
 #include "base/once.h"
 #include "base/own_objects.h"

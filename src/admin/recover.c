@@ -42,7 +42,6 @@
 #include "admin/form.h"
 #include "admin/form_node.h"
 #include "admin/member_change.h"
-#include "base/error.h"
 #include "base/hold_off.h"
 #include "base/settings.h"
 #include "base/sql_function.h"

@@ -22,7 +22,6 @@
 
 #include "base/clusters.h"
 #include "base/compat.h"
-#include "base/error.h"
 #include "base/hold_off.h"
 #include "base/once.h"
 #include "base/shmem.h"

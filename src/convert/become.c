@@ -61,7 +61,6 @@
 #include "utils/syscache.h"
 
 #include "base/compat.h"
-#include "base/error.h"
 #include "base/own_objects.h"
 #include "base/settings.h"
 #include "base/shmem.h"
@@ -89,6 +88,7 @@
 #include "ddl/deparse/table_query.h"
 #include "ddl/deparse/table_rules.h"
 #include "ddl/origin/clauses.h"
+#include "ddl/origin/events.h"
 #include "ddl/origin/heavy.h"
 #include "ddl/origin/members.h"
 #include "ddl/origin/retry.h"
@@ -103,7 +103,6 @@
 #include "sequences/catalog.h"
 #include "sequences/deparse.h"
 #include "session/send_parts.h"
-#include "session/wait.h"
 #include "snapshot/table.h"
 #include "tables/foreign_key.h"
 #include "tables/parsed_text.h"
@@ -111,7 +110,6 @@
 #include "values/value_text.h"
 #include "writeset/capture.h"
 #include "writeset/propose.h"
-#include "ddl/origin/events.h"
 
 /* A table on its way. */
 typedef struct Becoming

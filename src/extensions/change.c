@@ -17,12 +17,10 @@
 #include "utils/acl.h"
 #include "utils/builtins.h"
 
-#include "base/address_list.h"
 #include "base/settings.h"
 #include "command/ddl_option.h"
 #include "ddl/apply/object.h"
 #include "ddl/bindings/loadable.h"
-#include "ddl/bindings/resolution.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/origin/drop.h"
 #include "ddl/origin/object.h"

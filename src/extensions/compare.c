@@ -27,15 +27,12 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/sql_function.h"
-#include "base/stand_aside.h"
-#include "base/subtransaction.h"
 #include "base/worker.h"
 #include "ddl/deparse/query.h"
 #include "ddl/origin/members.h"
 #include "ddl/trial/trial.h"
 #include "extensions/compare.h"
 #include "replicated/database.h"
-#include "tables/table.h"
 
 #define INTERVAL_US (UINT64CONST(3600) * 1000 * 1000)
 

@@ -24,7 +24,6 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
-#include "base/error.h"
 #include "base/invalidation.h"
 #include "base/own_scan.h"
 #include "feed/catalog.h"

@@ -41,7 +41,6 @@
 #include "utils/timestamp.h"
 
 #include "base/compat.h"
-#include "base/error.h"
 #include "base/own_scan.h"
 #include "base/require.h"
 #include "base/shmem.h"

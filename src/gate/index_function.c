@@ -67,7 +67,6 @@
 #include "base/worker_settings.h"
 #include "ddl/catalog/object.h"
 #include "ddl/trial/trial.h"
-#include "extensions/catalog.h"
 #include "gate/compiled_function.h"
 #include "gate/function_catalog.h"
 #include "gate/function_names.h"

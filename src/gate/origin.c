@@ -35,7 +35,6 @@
 #include "utils/syscache.h"
 
 #include "base/command_text.h"
-#include "base/error.h"
 #include "base/subtransaction.h"
 #include "command/ddl_option.h"
 #include "ddl/bindings/loadable.h"

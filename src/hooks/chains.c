@@ -31,6 +31,7 @@
 #include "ddl/bindings/explicit_operators.h"
 #include "ddl/origin/check_connection.h"
 #include "ddl/origin/events.h"
+#include "ddl/trial/effect.h"
 #include "deadlocks/session.h"
 #include "drain/clients.h"
 #include "drain/joining.h"
@@ -63,6 +64,7 @@
 #include "reads/read_consistency.h"
 #include "reads/read_only_report.h"
 #include "roles/other_database.h"
+#include "row_locks/access_method.h"
 #include "schedulers/partman.h"
 #include "schedulers/unschedule.h"
 #include "sequences/calls.h"
@@ -75,8 +77,6 @@
 #include "writeset/on_commit.h"
 #include "writeset/repeat.h"
 #include "writeset/restart.h"
-#include "ddl/trial/effect.h"
-#include "row_locks/access_method.h"
 
 static struct
 {

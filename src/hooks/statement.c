@@ -32,7 +32,6 @@
 #include "base/compat.h"
 #include "base/idle_node.h"
 #include "base/settings.h"
-#include "base/stand_aside.h"
 #include "base/utility.h"
 #include "convert/become.h"
 #include "ddl/catalog/object.h"

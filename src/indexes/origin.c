@@ -42,7 +42,6 @@
 #include "base/compat.h"
 #include "base/utility.h"
 #include "command/command.h"
-#include "ddl/bindings/resolution.h"
 #include "ddl/catalog/cascade.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/deparse/query.h"
@@ -66,7 +65,6 @@
 #include "indexes/pending.h"
 #include "privileges/owner_privileges.h"
 #include "table_locks/await_lockers.h"
-#include "tables/inheritance.h"
 #include "tables/parsed_text.h"
 #include "tables/table.h"
 

@@ -21,7 +21,6 @@
 #include "base/compat.h"
 #include "base/require.h"
 #include "base/stand_aside.h"
-#include "base/utility.h"
 #include "large_objects/capture.h"
 #include "large_objects/statement.h"
 #include "reads/read_consistency.h"

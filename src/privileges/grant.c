@@ -44,8 +44,8 @@
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/origin/members.h"
+#include "ddl/origin/object.h"
 #include "ddl/origin/retry.h"
-#include "ddl/origin/statement.h"
 #include "ddl/origin/transaction.h"
 #include "ddl/trial/trial.h"
 #include "indexes/library.h"
@@ -56,9 +56,6 @@
 #include "tables/restriction.h"
 #include "tables/table.h"
 #include "writeset/referred.h"
-#include "ddl/origin/object.h"
-#include "ddl/catalog/object_name.h"
-#include "ddl/deparse/object.h"
 
 static void
 deparse_privileges(StringInfo out, const GrantStmt *stmt)

@@ -37,7 +37,6 @@
 #include "utils/snapmgr.h"
 
 #include "base/clusters.h"
-#include "base/error.h"
 #include "base/own_scan.h"
 #include "base/settings.h"
 #include "replicated/watermark.h"

@@ -62,8 +62,8 @@
 #include "command/command.h"
 #include "command/ddl_option.h"
 #include "replicated/history.h"
-#include "replicated/watermark.h"
 #include "replicated/own_table.h"
+#include "replicated/watermark.h"
 #include "replicated/window.h"
 
 /* Columns of paxos.window; src/sql/30-learner.sql. */

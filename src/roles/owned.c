@@ -52,6 +52,7 @@
 #include "base/settings.h"
 #include "ddl/catalog/object.h"
 #include "ddl/deparse/catalog.h"
+#include "ddl/origin/events.h"
 #include "ddl/origin/local_alter.h"
 #include "ddl/trial/trial.h"
 #include "extensions/apply.h"
@@ -62,7 +63,6 @@
 #include "sequences/owned_catalog.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
-#include "ddl/origin/events.h"
 
 /* Of a replicated extension.  The sequence of a column has the owner of its table. */
 static bool

@@ -42,20 +42,20 @@
 #include "ddl/trial/trial.h"
 #include "extensions/record.h"
 #include "hooks/call_rewrite.h"
+#include "row_locks/access_method.h"
 #include "row_locks/lock_key.h"
 #include "sequences/alter.h"
 #include "sequences/calls.h"
 #include "sequences/catalog.h"
-#include "sequences/drawn.h"
 #include "sequences/copy_defaults.h"
 #include "sequences/counter.h"
+#include "sequences/drawn.h"
 #include "sequences/last_value.h"
 #include "sequences/mode.h"
 #include "sequences/nextval.h"
 #include "sequences/ordered_catalog.h"
 #include "tables/table.h"
 #include "writeset/propose.h"
-#include "row_locks/access_method.h"
 
 /* The transaction in which PostgreSQL's own nextval() was about to run. */
 static LocalTransactionId unreplaced_in = InvalidLocalTransactionId;

@@ -49,7 +49,6 @@
 #include "utils/syscache.h"
 
 #include "base/invalidation.h"
-#include "base/shmem.h"
 #include "ddl/catalog/object.h"
 #include "ddl/deparse/query.h"
 #include "ddl/deparse/table_query.h"

@@ -14,7 +14,6 @@
 #include "nodes/makefuncs.h"
 #include "utils/lsyscache.h"
 
-#include "base/error.h"
 #include "sequences/identity_name.h"
 #include "tables/table.h"
 

@@ -38,7 +38,6 @@
 #include "utils/syscache.h"
 
 #include "base/compat.h"
-#include "base/error.h"
 #include "base/utility.h"
 #include "command/command.h"
 #include "convert/conversion_lock.h"
@@ -54,7 +53,6 @@
 #include "ddl/origin/retry.h"
 #include "ddl/origin/statement.h"
 #include "ddl/origin/transaction.h"
-#include "ddl/trial/trial.h"
 #include "privileges/kept_privileges.h"
 #include "sequences/alter.h"
 #include "sequences/catalog.h"

@@ -27,8 +27,6 @@
 #include "utils/lsyscache.h"
 
 #include "base/command_text.h"
-#include "base/shmem.h"
-#include "ddl/apply/statement.h"
 #include "ddl/trial/scratch_name.h"
 #include "sequences/catalog.h"
 #include "sequences/ordered_catalog.h"

@@ -35,12 +35,11 @@
 
 #include "base/clusters.h"
 #include "base/compat.h"
-#include "base/error.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "session/doomed.h"
-#include "session/row_handover.h"
 #include "session/late_cancel.h"
+#include "session/row_handover.h"
 
 /* A set of more keys than this that has to make way is told "unknown". */
 #define ENTRY_KEYS 256

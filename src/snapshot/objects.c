@@ -56,7 +56,6 @@
 #include "utils/syscache.h"
 
 #include "base/catalog_scan.h"
-#include "base/error.h"
 #include "base/settings.h"
 #include "command/command.h"
 #include "convert/access_method.h"
@@ -90,7 +89,6 @@
 #include "snapshot/objects.h"
 #include "snapshot/schemas.h"
 #include "snapshot/serve.h"
-#include "snapshot/table.h"
 #include "snapshot/type_range.h"
 #include "tables/origin_only.h"
 #include "tables/table.h"

@@ -18,7 +18,6 @@
 #include "sequences/catalog.h"
 #include "tables/constraint.h"
 #include "tables/inheritance.h"
-#include "tables/table.h"
 
 /* CONSTRAINT_NOTNULL: tables have such rows from PostgreSQL 18 on. */
 #define NOT_NULL 'n'

@@ -31,7 +31,6 @@
 #include "utils/inval.h"
 #include "utils/memutils.h"
 
-#include "base/error.h"
 #include "base/flag.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"

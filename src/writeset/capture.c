@@ -71,16 +71,18 @@
 #include "utils/snapmgr.h"
 
 #include "base/compat.h"
-#include "base/error.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "command/command.h"
 #include "ddl/catalog/object.h"
+#include "ddl/origin/events.h"
 #include "ddl/trial/trial.h"
 #include "feed/subscription.h"
 #include "indexes/library.h"
 #include "leases/fence.h"
 #include "leases/lease_keys.h"
+#include "logical/decoding.h"
+#include "logical/in_order.h"
 #include "replicated/stored_form.h"
 #include "row_locks/access_method.h"
 #include "session/doomed.h"
@@ -94,9 +96,6 @@
 #include "writeset/keyless.h"
 #include "writeset/moved_rows.h"
 #include "writeset/spill.h"
-#include "ddl/origin/events.h"
-#include "logical/decoding.h"
-#include "logical/in_order.h"
 
 PG_FUNCTION_INFO_V1(paxos_capture);
 

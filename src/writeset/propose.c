@@ -69,7 +69,6 @@
 
 #include "base/catalog_scan.h"
 #include "base/compat.h"
-#include "base/error.h"
 #include "base/next_row.h"
 #include "base/shmem.h"
 #include "base/version.h"
@@ -89,7 +88,6 @@
 #include "notify/commit_lock.h"
 #include "parallel_apply/origin.h"
 #include "replicated/history.h"
-#include "replicated/parts.h"
 #include "replicated/set_index.h"
 #include "replicated/turn.h"
 #include "replicated/watermark.h"
@@ -100,7 +98,6 @@
 #include "sequences/follow.h"
 #include "session/doomed.h"
 #include "session/hot_rows.h"
-#include "session/queue.h"
 #include "session/row_handover.h"
 #include "session/send_parts.h"
 #include "session/wait.h"

@@ -62,7 +62,6 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
-#include "command/command.h"
 #include "command/result.h"
 #include "replicated/turn.h"
 #include "session/doomed.h"

@@ -73,7 +73,6 @@
 #include "ddl/deparse/table.h"
 #include "sequences/apply.h"
 #include "sequences/catalog.h"
-#include "sequences/ordered_apply.h"
 #include "sequences/ordered_catalog.h"
 #include "sequences/owned_catalog.h"
 #include "session/yield.h"

@@ -68,7 +68,6 @@
 #include "ddl/apply/trigger.h"
 #include "ddl/bindings/binding.h"
 #include "ddl/bindings/impostor.h"
-#include "ddl/bindings/resolution.h"
 #include "ddl/catalog/cascade.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/deparse/table.h"

@@ -32,7 +32,6 @@
 #include "roles/catalog_read.h"
 #include "session/yield.h"
 #include "tables/constraint.h"
-#include "ddl/apply/drop_events.h"
 
 typedef struct Needs
 {

@@ -40,14 +40,12 @@
 #include "apply/limits.h"
 #include "base/error.h"
 #include "base/own_objects.h"
-#include "base/settings.h"
-#include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "base/version.h"
 #include "command/command.h"
-#include "command/ddl_option.h"
 #include "ddl/apply/definition.h"
 #include "ddl/apply/derived_key.h"
+#include "ddl/apply/drop_events.h"
 #include "ddl/apply/inheritance.h"
 #include "ddl/apply/matview.h"
 #include "ddl/apply/names.h"
@@ -64,7 +62,6 @@
 #include "indexes/entry.h"
 #include "session/yield.h"
 #include "tables/table.h"
-#include "ddl/apply/drop_events.h"
 
 /* ------------------------------------------------------------------
  * Names of this node

@@ -26,7 +26,6 @@
 #include "ddl/catalog/object_use.h"
 #include "gate/function_objects.h"
 #include "tables/restriction.h"
-#include "tables/table.h"
 
 bool
 paxos_is_unused_by(const PaxosDdlOp *op, const ObjectAddress *object)

@@ -27,12 +27,9 @@
 #include "utils/syscache.h"
 
 #include "base/address_list.h"
-#include "ddl/bindings/resolution.h"
 #include "ddl/catalog/cascade.h"
 #include "ddl/catalog/object.h"
-#include "ddl/catalog/object_use.h"
 #include "tables/inheritance.h"
-#include "tables/table.h"
 
 /* As many are named in an error. */
 #define MAX_NAMED 100

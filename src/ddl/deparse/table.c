@@ -67,12 +67,12 @@
 #include "ddl/catalog/matview.h"
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
+#include "ddl/catalog/stored_tree.h"
 #include "ddl/deparse/object.h"
 #include "ddl/deparse/query.h"
 #include "ddl/deparse/table.h"
 #include "ddl/deparse/table_query.h"
 #include "ddl/deparse/table_rules.h"
-#include "ddl/trial/scratch_name.h"
 #include "extensions/catalog.h"
 #include "sequences/catalog.h"
 #include "sequences/ordered_catalog.h"
@@ -80,7 +80,6 @@
 #include "snapshot/object_order.h"
 #include "tables/constraint.h"
 #include "tables/table.h"
-#include "ddl/catalog/stored_tree.h"
 
 /* ------------------------------------------------------------------
  * What it may consist of

@@ -35,9 +35,11 @@
 #include "utils/syscache.h"
 #include "utils/typcache.h"
 
+#include "base/address_list.h"
 #include "base/compat.h"
 #include "command/command.h"
 #include "ddl/bindings/reparse.h"
+#include "ddl/catalog/cascade.h"
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/catalog/stored_tree.h"
@@ -46,16 +48,13 @@
 #include "ddl/deparse/table_rules.h"
 #include "extensions/catalog.h"
 #include "gate/index_code_check.h"
+#include "indexes/pending.h"
 #include "snapshot/object_order.h"
 #include "tables/composite.h"
 #include "tables/origin_only.h"
 #include "tables/table.h"
 #include "values/expression_rules.h"
 #include "values/position.h"
-#include "values/value_text.h"
-#include "ddl/catalog/cascade.h"
-#include "indexes/pending.h"
-#include "base/address_list.h"
 
 void
 paxos_ddl_not_supported(const char *what, const char *hint)

@@ -52,7 +52,6 @@
 #include "utils/ruleutils.h"
 #include "utils/syscache.h"
 
-#include "base/error.h"
 #include "command/command.h"
 #include "ddl/apply/alter.h"
 #include "ddl/bindings/reparse.h"
@@ -69,7 +68,7 @@
 #include "ddl/trial/effect.h"
 #include "extensions/catalog.h"
 #include "indexes/partitioned.h"
-#include "tables/constraint.h"
+#include "sequences/apply.h"
 #include "tables/normalize.h"
 #include "tables/origin_only.h"
 #include "tables/table.h"
@@ -77,7 +76,6 @@
 #include "values/portable.h"
 #include "values/value_check.h"
 #include "values/value_text.h"
-#include "sequences/apply.h"
 
 void
 paxos_deparse_options(StringInfo out, List *options, bool values)

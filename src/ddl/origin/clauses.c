@@ -14,7 +14,6 @@
 
 #include "ddl/deparse/table_rules.h"
 #include "ddl/origin/clauses.h"
-#include "ddl/origin/foreign_key.h"
 #include "tables/table.h"
 
 /* The catalogs do not record the default tablespace, so its name is never sent. */

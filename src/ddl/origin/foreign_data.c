@@ -14,9 +14,7 @@
 
 #include "ddl/catalog/cascade.h"
 #include "ddl/origin/foreign_data.h"
-#include "ddl/origin/object.h"
 #include "ddl/origin/object_clauses.h"
-#include "ddl/origin/retry.h"
 
 static void
 check_cascade(const ObjectAddress *table, const char *name)

@@ -62,14 +62,11 @@
 #include "utils/syscache.h"
 
 #include "base/compat.h"
-#include "base/error.h"
 #include "base/utility.h"
 #include "command/command.h"
 #include "command/ddl_option.h"
 #include "ddl/apply/alter.h"
 #include "ddl/apply/foreign_key.h"
-#include "ddl/apply/statement.h"
-#include "ddl/catalog/object_use.h"
 #include "ddl/deparse/query.h"
 #include "ddl/deparse/table_rules.h"
 #include "ddl/origin/foreign_key.h"
@@ -77,17 +74,13 @@
 #include "ddl/origin/retry.h"
 #include "ddl/origin/statement.h"
 #include "ddl/origin/transaction.h"
-#include "ddl/trial/scratch_name.h"
-#include "ddl/trial/scratch_storage.h"
-#include "ddl/trial/trial.h"
 #include "extensions/catalog.h"
 #include "indexes/library.h"
+#include "indexes/partitioned.h"
 #include "leases/session_key.h"
 #include "tables/constraint.h"
 #include "tables/foreign_key.h"
-#include "tables/inheritance.h"
 #include "tables/table.h"
-#include "indexes/partitioned.h"
 
 /* ------------------------------------------------------------------
  * Where a statement is issued

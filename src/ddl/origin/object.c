@@ -46,7 +46,6 @@
 #include "utils/syscache.h"
 
 #include "base/compat.h"
-#include "base/error.h"
 #include "base/utility.h"
 #include "command/command.h"
 #include "ddl/apply/adoption.h"
@@ -74,13 +73,11 @@
 #include "ddl/origin/restore.h"
 #include "ddl/origin/retry.h"
 #include "ddl/origin/statement.h"
-#include "ddl/origin/transaction.h"
 #include "ddl/trial/effect.h"
 #include "ddl/trial/trial.h"
 #include "gate/domain_constant.h"
 #include "gate/origin.h"
 #include "privileges/kept_privileges.h"
-#include "privileges/owner_privileges.h"
 #include "roles/catalog_read.h"
 #include "sequences/alter.h"
 #include "sequences/deparse.h"
@@ -91,7 +88,6 @@
 #include "session/wait.h"
 #include "tables/origin_only.h"
 #include "tables/table.h"
-#include "writeset/referred.h"
 
 static void
 begin(PaxosUtility *u)

@@ -21,15 +21,14 @@
 
 #include "base/compat.h"
 #include "command/command.h"
-#include "ddl/catalog/cascade.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/catalog/schema_names.h"
+#include "ddl/deparse/suspect.h"
+#include "ddl/deparse/table_rules.h"
 #include "ddl/origin/partition_tree.h"
 #include "indexes/library.h"
 #include "tables/inheritance.h"
 #include "tables/table.h"
-#include "ddl/deparse/suspect.h"
-#include "ddl/deparse/table_rules.h"
 
 bool
 paxos_in_tree(Oid relid)

@@ -49,12 +49,11 @@
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
-#include "base/utility.h"
 #include "command/command.h"
-#include "ddl/bindings/callees.h"
+#include "ddl/bindings/loadable.h"
 #include "ddl/bindings/reparse.h"
-#include "ddl/catalog/object.h"
-#include "ddl/catalog/object_use.h"
+#include "ddl/catalog/cascade.h"
+#include "ddl/catalog/stored_tree.h"
 #include "ddl/deparse/policy.h"
 #include "ddl/deparse/table.h"
 #include "ddl/deparse/table_rules.h"
@@ -62,16 +61,8 @@
 #include "ddl/origin/policy.h"
 #include "ddl/origin/retry.h"
 #include "ddl/origin/statement.h"
-#include "ddl/trial/scratch_name.h"
-#include "ddl/trial/trial.h"
-#include "indexes/library.h"
-#include "privileges/owner_privileges.h"
-#include "snapshot/object_order.h"
-#include "tables/table.h"
 #include "indexes/partitioned.h"
-#include "ddl/catalog/stored_tree.h"
-#include "ddl/catalog/cascade.h"
-#include "ddl/bindings/loadable.h"
+#include "tables/table.h"
 
 /* A snapshot creates the policy with its table, and so before the tables of a subquery. */
 static void

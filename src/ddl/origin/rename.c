@@ -32,15 +32,11 @@
 #include "ddl/deparse/table.h"
 #include "ddl/deparse/table_rules.h"
 #include "ddl/origin/foreign_key.h"
-#include "ddl/origin/members.h"
 #include "ddl/origin/partition_tree.h"
 #include "ddl/origin/rename.h"
 #include "ddl/origin/statement.h"
 #include "ddl/origin/trigger.h"
-#include "ddl/trial/scratch_name.h"
-#include "ddl/trial/trial.h"
 #include "tables/constraint.h"
-#include "tables/restriction.h"
 #include "tables/table.h"
 
 static bool

@@ -56,8 +56,6 @@
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
-#include "base/stand_aside.h"
-#include "base/utility.h"
 #include "base/version.h"
 #include "command/command.h"
 #include "command/result.h"
@@ -70,6 +68,7 @@
 #include "ddl/bindings/unused_overloads.h"
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/schema_names.h"
+#include "ddl/origin/events.h"
 #include "ddl/origin/heavy.h"
 #include "ddl/origin/members.h"
 #include "ddl/origin/propagate.h"
@@ -100,7 +99,6 @@
 #include "writeset/propose.h"
 #include "writeset/referred.h"
 #include "writeset/restart.h"
-#include "ddl/origin/events.h"
 
 /* For an answer of the cluster about what this node lacks, when the statement has failed. */
 #define CATCH_UP_US UINT64CONST(5000000)

@@ -31,16 +31,13 @@
 #include "base/stand_aside.h"
 #include "ddl/apply/alter.h"
 #include "ddl/catalog/object_use.h"
-#include "ddl/deparse/query.h"
 #include "ddl/origin/foreign_key.h"
 #include "ddl/origin/retry.h"
 #include "ddl/origin/split_table.h"
 #include "ddl/origin/statement.h"
 #include "ddl/origin/transaction.h"
-#include "ddl/trial/trial.h"
 #include "sequences/apply.h"
 #include "sequences/identity_name.h"
-#include "tables/foreign_key.h"
 #include "tables/table.h"
 
 static void

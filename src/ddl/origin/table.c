@@ -37,8 +37,6 @@
 #include "ddl/bindings/loadable.h"
 #include "ddl/bindings/reparse.h"
 #include "ddl/catalog/object.h"
-#include "ddl/catalog/object_name.h"
-#include "ddl/catalog/object_use.h"
 #include "ddl/catalog/stored_tree.h"
 #include "ddl/deparse/query.h"
 #include "ddl/deparse/table.h"
@@ -57,10 +55,9 @@
 #include "ddl/trial/rehearse.h"
 #include "ddl/trial/scratch_storage.h"
 #include "ddl/trial/trial.h"
-#include "indexes/library.h"
 #include "replicated/database.h"
-#include "tables/table.h"
 #include "table_locks/trial_locks.h"
+#include "tables/table.h"
 
 static bool
 copies_definition(const CreateStmt *stmt)

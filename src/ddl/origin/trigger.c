@@ -62,13 +62,11 @@
 #include "utils/syscache.h"
 
 #include "base/compat.h"
-#include "base/utility.h"
 #include "command/command.h"
 #include "command/ddl_option.h"
-#include "ddl/apply/statement.h"
-#include "ddl/apply/trigger.h"
 #include "ddl/bindings/loadable.h"
 #include "ddl/bindings/reparse.h"
+#include "ddl/catalog/cascade.h"
 #include "ddl/catalog/matview.h"
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
@@ -81,15 +79,11 @@
 #include "ddl/origin/retry.h"
 #include "ddl/origin/statement.h"
 #include "ddl/origin/trigger.h"
-#include "ddl/trial/trial.h"
 #include "extensions/catalog.h"
 #include "indexes/library.h"
-#include "tables/constraint.h"
-#include "tables/inheritance.h"
 #include "tables/own_triggers.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
-#include "ddl/catalog/cascade.h"
 
 /*
  * The table in FROM of a constraint trigger becomes the command's last.  Each node would clone a trigger to a new partition

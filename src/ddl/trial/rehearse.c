@@ -38,7 +38,6 @@
 #include "ddl/trial/trial.h"
 #include "snapshot/table.h"
 #include "tables/table.h"
-#include "tables/number.h"
 
 static char *
 stage(void)
