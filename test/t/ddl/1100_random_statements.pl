@@ -37,6 +37,7 @@ my @KNOWN = (
 	[ qr/^ALTER SEQUENCE .* SET SCHEMA/, qr/0A000 SET SCHEMA is not supported/ ],
 	[ qr/FUNCTION|INDEX|EXCLUDE/, qr/0A000 not every node could execute function/ ],
 	[ qr/ALTER|CREATE|DROP/, qr/0A000 cannot alter consensus tables of several owners/ ],
+	[ qr/^DROP OWNED/, qr/0A000 cannot drop what role .* it has privileges/ ],    # that the user could not revoke
 	[ qr/^ALTER TYPE/, qr/0A000 cannot alter type .* uses its values as a whole/ ],
 	[ qr/^CREATE OR REPLACE VIEW/, qr/0A000 view .* would depend on itself/ ],
 	[ qr/SET SCHEMA/, qr/55000 .* has no USAGE privilege on schema/ ],
@@ -47,7 +48,7 @@ my @KNOWN = (
 
 	# The statement has two faults, and each side reports another.
 	[ qr/^(?:ALTER|CREATE|DROP)/, qr/ERROR (?:0A|2B|3F|42|55)/, qr/42501|55006/ ],
-	[ qr/^CREATE/, qr/ERROR (?:42501|42P07)/, qr/3F000|0A000/ ],
+	[ qr/^CREATE (?:TABLE|(?:UNIQUE )?INDEX)/, qr/ERROR (?:42501|42P07|0A000)/, qr/3F000|0A000|42883/ ],
 	[ qr/^INSERT .*\), \(/, qr/ERROR 2[23]/, qr/^2[23]/ ],
 	[ qr/^ALTER TABLE .*, (?:ADD|ALTER|DROP|VALIDATE) /, qr/ERROR (?:0A|2|42|55)/, qr/^(?:0A|2|42|55)/ ],
 );
