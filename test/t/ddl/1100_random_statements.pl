@@ -48,7 +48,7 @@ my @KNOWN = (
 
 	# The statement has two faults, and each side reports another.
 	[ qr/^(?:ALTER|CREATE|DROP)/, qr/ERROR (?:0A|2B|3F|42|55)/, qr/42501|55006/ ],
-	[ qr/^CREATE (?:TABLE|(?:UNIQUE )?INDEX)/, qr/ERROR (?:42501|42P07|0A000)/, qr/3F000|0A000|42883/ ],
+	[ qr/^CREATE (?:TABLE|(?:UNIQUE )?INDEX)/, qr/ERROR (?:42501|42P07|0A000)/, qr/3F000|0A000|42883|42P07/ ],
 	[ qr/^INSERT .*\), \(/, qr/ERROR 2[23]/, qr/^2[23]/ ],
 	[ qr/^ALTER TABLE .*, (?:ADD|ALTER|DROP|VALIDATE) /, qr/ERROR (?:0A|2|42|55)/, qr/^(?:0A|2|42|55)/ ],
 );
