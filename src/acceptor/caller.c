@@ -23,6 +23,7 @@
 #include "acceptor/memory.h"
 #include "acceptor/node.h"
 #include "base/clusters.h"
+#include "base/error.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/sql_function.h"

@@ -32,6 +32,7 @@
 #include "acceptor/memory.h"
 #include "acceptor/node_row.h"
 #include "base/alarm.h"
+#include "base/error.h"
 #include "base/shmem.h"
 #include "base/sql_function.h"
 #include "base/version.h"

@@ -92,6 +92,7 @@
 #include "acceptor/node_row.h"
 #include "base/alarm.h"
 #include "base/clusters.h"
+#include "base/error.h"
 #include "base/once.h"
 #include "base/settings.h"
 #include "base/shmem.h"

@@ -49,6 +49,7 @@
 #include "acceptor/node.h"
 #include "acceptor/node_row.h"
 #include "base/alarm.h"
+#include "base/error.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/sql_function.h"

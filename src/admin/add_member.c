@@ -33,6 +33,7 @@
 #include "admin/form.h"
 #include "admin/form_node.h"
 #include "admin/member_change.h"
+#include "base/error.h"
 #include "base/node_connections.h"
 #include "base/shmem.h"
 #include "base/sql_function.h"

@@ -26,6 +26,7 @@
 #include "utils/rel.h"
 
 #include "acceptor/caller.h"
+#include "base/error.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"

@@ -15,6 +15,7 @@
 #include "storage/ipc.h"
 #include "utils/wait_event.h"
 
+#include "base/error.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"

@@ -56,6 +56,7 @@
 #include "acceptor/log.h"
 #include "admin/form.h"
 #include "admin/form_node.h"
+#include "base/error.h"
 #include "base/shmem.h"
 #include "base/sleep.h"
 #include "base/sql_function.h"

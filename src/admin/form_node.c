@@ -26,6 +26,7 @@
 #include "admin/form.h"
 #include "admin/form_node.h"
 #include "base/clusters.h"
+#include "base/error.h"
 #include "base/node_connections.h"
 #include "base/settings.h"
 #include "base/shmem.h"

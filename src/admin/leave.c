@@ -42,6 +42,7 @@
 #include "admin/form.h"
 #include "admin/form_node.h"
 #include "base/alarm.h"
+#include "base/error.h"
 #include "base/hold_off.h"
 #include "base/once.h"
 #include "base/own_objects.h"

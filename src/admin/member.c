@@ -17,6 +17,7 @@
 #include "admin/form.h"
 #include "admin/form_node.h"
 #include "admin/member_change.h"
+#include "base/error.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "net/connection.h"

@@ -30,6 +30,7 @@
 #include "acceptor/configuration.h"
 #include "admin/form.h"
 #include "admin/member_change.h"
+#include "base/error.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"

@@ -42,6 +42,7 @@
 #include "admin/form.h"
 #include "admin/form_node.h"
 #include "admin/member_change.h"
+#include "base/error.h"
 #include "base/hold_off.h"
 #include "base/settings.h"
 #include "base/sql_function.h"

@@ -25,6 +25,7 @@
 #include "acceptor/caller.h"
 #include "apply/verify.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/shmem.h"
 #include "base/sleep.h"
 #include "base/sql_function.h"

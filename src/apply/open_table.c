@@ -22,6 +22,7 @@
 #include "apply/new_rows.h"
 #include "apply/open_table.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/invalidation.h"
 #include "base/version.h"
 #include "ddl/catalog/definition.h"

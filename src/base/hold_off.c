@@ -22,6 +22,7 @@
 
 #include "base/clusters.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/hold_off.h"
 #include "base/once.h"
 #include "base/shmem.h"

@@ -31,6 +31,7 @@
 
 #include "base/clusters.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/sleep.h"

@@ -47,6 +47,7 @@
 #include "access/xact.h"
 #include "miscadmin.h"
 
+#include "base/error.h"
 #include "base/require.h"
 #include "base/shmem.h"
 #include "base/sleep.h"

@@ -61,6 +61,7 @@
 #include "utils/syscache.h"
 
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/own_objects.h"
 #include "base/settings.h"
 #include "base/shmem.h"

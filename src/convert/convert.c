@@ -27,6 +27,7 @@
 
 #include "acceptor/configuration.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/once.h"
 #include "base/require.h"
 #include "base/shmem.h"

@@ -37,6 +37,7 @@
 #include "utils/syscache.h"
 
 #include "base/compat.h"
+#include "base/error.h"
 #include "convert/converted_code.h"
 #include "ddl/bindings/simplified.h"
 #include "ddl/catalog/cascade.h"

@@ -44,6 +44,7 @@
 #include "base/catalog_scan.h"
 #include "base/command_text.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/flag.h"
 #include "base/stand_aside.h"
 #include "base/subtransaction.h"

@@ -24,6 +24,7 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "base/error.h"
 #include "base/invalidation.h"
 #include "base/own_scan.h"
 #include "feed/catalog.h"

@@ -22,6 +22,7 @@
 #include "utils/timestamp.h"
 
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/shmem.h"
 #include "base/sql_function.h"
 #include "command/command.h"

@@ -41,6 +41,7 @@
 #include "utils/timestamp.h"
 
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/own_scan.h"
 #include "base/require.h"
 #include "base/shmem.h"

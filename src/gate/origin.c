@@ -35,6 +35,7 @@
 #include "utils/syscache.h"
 
 #include "base/command_text.h"
+#include "base/error.h"
 #include "base/subtransaction.h"
 #include "command/ddl_option.h"
 #include "ddl/bindings/loadable.h"

@@ -55,6 +55,7 @@
 #include "acceptor/node_row.h"
 #include "base/clusters.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/flag.h"
 #include "base/hold_off.h"
 #include "base/settings.h"

@@ -22,6 +22,7 @@
 
 #include "acceptor/journal.h"
 #include "acceptor/log.h"
+#include "base/error.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/sleep.h"

@@ -47,6 +47,7 @@
 #include "base/alarm.h"
 #include "base/clusters.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/log_rate.h"
 #include "base/settings.h"
 #include "base/shmem.h"

@@ -54,6 +54,7 @@
 #include "apply/execute_set.h"
 #include "apply/open_table.h"
 #include "base/alarm.h"
+#include "base/error.h"
 #include "base/idle_node.h"
 #include "base/settings.h"
 #include "base/shmem.h"

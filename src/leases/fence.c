@@ -40,6 +40,7 @@
 #include "utils/snapmgr.h"
 
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/require.h"
 #include "base/stand_aside.h"
 #include "feed/position.h"

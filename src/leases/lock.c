@@ -16,6 +16,7 @@
 #include "utils/jsonb.h"
 #include "utils/snapmgr.h"
 
+#include "base/error.h"
 #include "base/shmem.h"
 #include "base/sql_function.h"
 #include "keyed/functions.h"

@@ -44,6 +44,7 @@
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
+#include "base/error.h"
 #include "base/shmem.h"
 #include "command/result.h"
 #include "deadlocks/local_waits.h"

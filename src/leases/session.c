@@ -40,6 +40,7 @@
 
 #include "base/compat.h"
 #include "base/early_exit.h"
+#include "base/error.h"
 #include "base/once.h"
 #include "base/own_scan.h"
 #include "base/require.h"

@@ -23,6 +23,7 @@
 #include "utils/inval.h"
 #include "utils/rel.h"
 
+#include "base/error.h"
 #include "base/invalidation.h"
 #include "base/once.h"
 #include "base/own_scan.h"

@@ -17,6 +17,7 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "base/error.h"
 #include "base/own_scan.h"
 #include "base/settings.h"
 #include "replicated/own_table.h"

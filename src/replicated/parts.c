@@ -47,6 +47,7 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "base/error.h"
 #include "base/own_scan.h"
 #include "base/shmem.h"
 #include "base/version.h"

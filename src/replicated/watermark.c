@@ -37,6 +37,7 @@
 #include "utils/snapmgr.h"
 
 #include "base/clusters.h"
+#include "base/error.h"
 #include "base/own_scan.h"
 #include "base/settings.h"
 #include "replicated/watermark.h"

@@ -32,6 +32,7 @@
 #include "utils/snapmgr.h"
 
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/invalidation.h"
 #include "base/settings.h"
 #include "base/shmem.h"

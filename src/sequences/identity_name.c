@@ -14,6 +14,7 @@
 #include "nodes/makefuncs.h"
 #include "utils/lsyscache.h"
 
+#include "base/error.h"
 #include "sequences/identity_name.h"
 #include "tables/table.h"
 

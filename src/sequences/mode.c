@@ -31,6 +31,7 @@
 #include "acceptor/configuration.h"
 #include "base/catalog_scan.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/flag.h"
 #include "base/require.h"
 #include "base/settings.h"

@@ -38,6 +38,7 @@
 #include "utils/syscache.h"
 
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/utility.h"
 #include "command/command.h"
 #include "convert/conversion_lock.h"

@@ -27,6 +27,7 @@
 
 #include "base/compat.h"
 #include "base/confidential.h"
+#include "base/error.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"

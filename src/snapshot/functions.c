@@ -37,6 +37,7 @@
 #include "utils/varlena.h"
 
 #include "base/catalog_scan.h"
+#include "base/error.h"
 #include "ddl/apply/placeholder.h"
 #include "ddl/apply/target_schema.h"
 #include "ddl/bindings/binding.h"

@@ -62,6 +62,7 @@
 #include "acceptor/node.h"
 #include "acceptor/node_row.h"
 #include "acceptor/transition.h"
+#include "base/error.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"

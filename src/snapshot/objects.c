@@ -56,6 +56,7 @@
 #include "utils/syscache.h"
 
 #include "base/catalog_scan.h"
+#include "base/error.h"
 #include "base/settings.h"
 #include "command/command.h"
 #include "convert/access_method.h"

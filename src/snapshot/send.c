@@ -64,6 +64,7 @@
 
 #include "acceptor/caller.h"
 #include "base/alarm.h"
+#include "base/error.h"
 #include "base/once.h"
 #include "base/settings.h"
 #include "base/shmem.h"

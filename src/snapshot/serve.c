@@ -28,6 +28,7 @@
 #include "utils/wait_event.h"
 
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/shmem.h"
 #include "net/client_input.h"
 #include "snapshot/rows.h"

@@ -43,6 +43,7 @@
 
 #include "base/catalog_scan.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/invalidation.h"
 #include "base/own_objects.h"
 #include "base/own_scan.h"

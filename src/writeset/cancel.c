@@ -31,6 +31,7 @@
 #include "utils/inval.h"
 #include "utils/memutils.h"
 
+#include "base/error.h"
 #include "base/flag.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"

@@ -71,6 +71,7 @@
 #include "utils/snapmgr.h"
 
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "command/command.h"

@@ -69,6 +69,7 @@
 
 #include "base/catalog_scan.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/next_row.h"
 #include "base/shmem.h"
 #include "base/version.h"

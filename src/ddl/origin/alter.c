@@ -45,6 +45,7 @@
 #include "utils/syscache.h"
 
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/subtransaction.h"
 #include "base/utility.h"
 #include "base/version.h"

@@ -52,6 +52,7 @@
 #include "utils/ruleutils.h"
 #include "utils/syscache.h"
 
+#include "base/error.h"
 #include "command/command.h"
 #include "ddl/apply/alter.h"
 #include "ddl/bindings/reparse.h"

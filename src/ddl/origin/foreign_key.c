@@ -62,6 +62,7 @@
 #include "utils/syscache.h"
 
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/utility.h"
 #include "command/command.h"
 #include "command/ddl_option.h"

@@ -26,6 +26,7 @@
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
+#include "base/error.h"
 #include "ddl/deparse/inheritance.h"
 #include "ddl/deparse/table.h"
 #include "ddl/origin/inheritance.h"

@@ -34,6 +34,7 @@
 #include "utils/syscache.h"
 
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/invalidation.h"
 #include "base/stand_aside.h"
 #include "convert/conversion_lock.h"

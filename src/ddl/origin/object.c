@@ -46,6 +46,7 @@
 #include "utils/syscache.h"
 
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/utility.h"
 #include "command/command.h"
 #include "ddl/apply/adoption.h"

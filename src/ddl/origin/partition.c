@@ -66,6 +66,7 @@
 #include "utils/rel.h"
 
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/subtransaction.h"
 #include "base/utility.h"
 #include "command/command.h"

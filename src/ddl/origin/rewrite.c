@@ -53,6 +53,7 @@
 
 #include "apply/write_set.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/flag.h"
 #include "ddl/apply/alter.h"
 #include "ddl/apply/origin_only.h"

@@ -23,6 +23,7 @@
 #include "utils/rel.h"
 #include "utils/syscache.h"
 
+#include "base/error.h"
 #include "base/utility.h"
 #include "ddl/apply/derived_key.h"
 #include "ddl/catalog/cascade.h"

@@ -1,5 +1,4 @@
-# The learner waits for no local session: a statement that holds a table which a
-# DROP TABLE from the log needs is cancelled.
+# As in PostgreSQL, DROP TABLE waits for a statement that uses the table on its own node.
 
 session one
 step create		{ CREATE TABLE in_the_way (id int PRIMARY KEY) USING paxos; }
@@ -15,4 +14,4 @@ session three
 step lock		{ SELECT pg_advisory_lock(4711); }
 step unlock		{ SELECT pg_advisory_unlock(4711); }
 
-permutation create fill lock hold drop gone unlock
+permutation create fill lock hold drop(hold) unlock gone

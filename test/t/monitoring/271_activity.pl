@@ -71,7 +71,7 @@ kill 'CONT', $s->{pid};
 over('it has committed, or knows that it does not know');
 $s->answer;
 
-$_->kill9 for $leader, $other;
+$_->kill9 for $other, $leader;    # in this order, or the two followers could elect one
 waits('UPDATE t SET v = 4 WHERE id = 1', 'leader', 'This node knows of no leader: .*');
 my $first = $s;
 $s = $n->session;
