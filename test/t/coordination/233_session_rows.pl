@@ -84,5 +84,6 @@ $n1->poll_sql('SELECT count(*) FROM paxos.session', 0);
 # ---- what else a foreign key could say -------------------------------------------------------------
 $n1->fails('CREATE TABLE no (session bigint PRIMARY KEY REFERENCES paxos.session) USING paxos', '0A000', qr/cannot keep a session/, 'a session that has ended is not kept by a row');
 $n1->fails('CREATE TABLE no (a bigint PRIMARY KEY, b text, FOREIGN KEY (a, b) REFERENCES paxos.session (id, ended) ON DELETE CASCADE) USING paxos', '0A000', qr/column "id"/, 'only the number can be referred to');
-$n1->fails("CREATE TABLE no (a bigint PRIMARY KEY REFERENCES paxos.$_ ON DELETE CASCADE) USING paxos", '0A000', qr/not supported on paxos.\w+/, "nor can paxos.$_") for 'keeper', 'lock (token)';
+$n1->fails("CREATE TABLE no (a bigint PRIMARY KEY REFERENCES paxos.$_ ON DELETE CASCADE) USING paxos", '0A000', qr/not supported on paxos.\w+/, "nor can paxos.$_") for 'keeper';
+$n1->fails('CREATE TABLE no (a bigint PRIMARY KEY REFERENCES paxos.lock (token) ON DELETE CASCADE) USING paxos', '42830', qr/no unique constraint/, 'nor can a token');
 done_testing;
