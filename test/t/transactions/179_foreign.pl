@@ -5,8 +5,8 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 1, conf => "log_min_messages = panic\n");
-my ($n) = $c->nodes;
+my $c = PaxosCluster->new(nodes => 2, conf => "log_min_messages = panic\n");
+my ($n, $n2) = $c->nodes;
 $n->sql("CREATE DATABASE far");
 $n->sql("CREATE TABLE f (id int); CREATE TABLE p (id int)", database => 'far');
 $n->sql(<<"SQL");
@@ -61,7 +61,7 @@ sub met_while
 	$reader->query($_) for "BEGIN", "SELECT count(*) FROM c", @before;
 	$reader->ask($statement);
 	$n->poll_sql("SELECT $waits FROM pg_stat_activity WHERE pid = $reader->{pid}");
-	$n->sql("ALTER TABLE c ADD COLUMN x" . ++$column . " int");
+	$n2->sql_after_barrier("ALTER TABLE c ADD COLUMN x" . ++$column . " int");
 	my $said = $reader->answer;
 	$reader->query("ROLLBACK");
 	return $said;
