@@ -40,10 +40,10 @@ my $name_count = 0;
 our $PATIENCE = 120;
 
 # The protocol version of this build, for tests that call what other nodes call.
-our $PROTOCOL = 5;
+our $PROTOCOL = 6;
 
 # The version of the extension in this build.
-our $EXTENSION = '1.3';
+our $EXTENSION = '1.4';
 
 # In place of paxos.alarms, where other members are down or have just come back.
 our $OWN_ALARMS =
