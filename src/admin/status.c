@@ -620,6 +620,9 @@ describe_command(StringInfo out, Oid reader, px_bytes bytes)
 		case PAXOS_COMMAND_PART:
 			appendStringInfoString(out, "part of a transaction");
 			break;
+		case PAXOS_COMMAND_MISSED:
+			appendStringInfoString(out, "members have missed DDL");
+			break;
 		case PAXOS_COMMAND_ANALYZE:
 			appendStringInfoString(out, "analyze");
 			break;

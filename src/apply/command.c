@@ -47,6 +47,7 @@
 #include "apply/store.h"
 #include "apply/verify.h"
 #include "base/error.h"
+#include "base/shmem.h"
 #include "base/version.h"
 #include "command/command.h"
 #include "command/result.h"
@@ -63,6 +64,7 @@
 #include "replicated/request.h"
 #include "replicated/window.h"
 #include "session/doomed.h"
+#include "session/missed_ddl.h"
 #include "table_locks/held.h"
 #include "values/position.h"
 
@@ -178,6 +180,20 @@ note_changes(const PaxosCommand *command, px_slot slot)
 }
 
 static void
+note_missed(const PaxosMissedOp *op, px_slot slot)
+{
+	for (int i = 0; i < op->n_members; i++)
+	{
+		const PaxosMissingMember *member = &op->members[i];
+
+		if (!member->announced)
+			paxos_window_mark_missed(slot, member->node);
+		if (member->node == paxos_shared->node_id)
+			paxos_missed_record(Min(op->slot, slot - 1), member->announced);
+	}
+}
+
+static void
 execute(PaxosCommand *command, px_slot slot, uint32 index, px_node origin, px_bytes bytes,
 		bool want_previous, PaxosCommandResult *result)
 {
@@ -225,6 +241,10 @@ execute(PaxosCommand *command, px_slot slot, uint32 index, px_node origin, px_by
 			break;
 		case PAXOS_COMMAND_ANALYZE:
 			paxos_analyze_enqueue(&command->u.analyze, origin);
+			*result = (PaxosCommandResult){.applied = true};
+			break;
+		case PAXOS_COMMAND_MISSED:
+			note_missed(&command->u.missed, slot);
 			*result = (PaxosCommandResult){.applied = true};
 			break;
 		case PAXOS_COMMAND_SET:
@@ -377,6 +397,13 @@ paxos_execute_command(px_bytes bytes, px_slot slot, uint32 index, px_node origin
 			result.failed = true;
 			result.sqlstate = PAXOS_ERRCODE_LEASE_ENDED;
 			result.message = pstrdup("the connection has lost its advisory locks");
+			held = true;
+		}
+		else if (command.as_of != 0 && paxos_window_has_missed(slot, command.as_of, origin))
+		{
+			result = (PaxosCommandResult){.failed = true,
+										  .sqlstate = PAXOS_ERRCODE_MISSED_DDL,
+										  .message = pstrdup("the origin may have missed DDL")};
 			held = true;
 		}
 		else if (paxos_is_failed_command(slot, index))

@@ -69,6 +69,7 @@ paxos_touched_require_order(const PaxosCommand *command)
 			require_order_of_set(&command->u.set);
 			break;
 		case PAXOS_COMMAND_ANALYZE:
+		case PAXOS_COMMAND_MISSED:
 		case PAXOS_COMMAND_PART: /* kept until its set comes, which names its tables */
 			break;
 	}

@@ -5,7 +5,7 @@
  * Layout (numbers and str: command/bytes.c).  Formats before 4 are only read.
  *
  *	command:	u8 version | u8 kind | u8 flags (HEADER_...)
- *				| [16 bytes request id | u64 retention_us] | since format 4 [i64 lease] | body
+ *				| [16 bytes request id | u64 retention_us] | since format 4 [i64 lease] | since 6 [u64 as of] | body
  *	column:		i16 attnum | u8 op (in keys and rows 0, since format 3 also an expression's, since 5 a kept value's)
  *				| str, or since format 3 what TEXT_... below stand for
  *	keyed:		i64 table id | u8 verb, + 0x80 for images as records
@@ -17,6 +17,7 @@
  *				| u16 count | count * i64 table id | since format 2 more (put_ddl())
  *	verify:		i64 table id
  *	analyze:	u16 count * (str schema | str table)
+ *	missed:		u64 slot | u8 count * (u16 node | u8 announced)
  *	set:		u64 base | u64 snapshot | u64 number of its parts | u32 how many
  *				| tables | for each of the five holds: u32 count * u64 key | rows
  *				| since format 3: [u32 first part with its rows | u32 first with steps | u32 last
@@ -53,6 +54,7 @@
 #define HEADER_REQUEST_ID 0x01
 #define HEADER_LEASE 0x02
 #define HEADER_FRAGMENT 0x04
+#define HEADER_AS_OF 0x08
 
 #define KEYED_AS_RECORD 0x80
 #define ROW_FATE_SHIFT 6  /* from version 4 on, the fate is in the top bits of PaxosSetRow.what */
@@ -487,19 +489,34 @@ put_analyze(StringInfo buf, const PaxosAnalyzeOp *op)
 		paxos_put_string(buf, op->names[i]);
 }
 
+static void
+put_missed(StringInfo buf, const PaxosMissedOp *op)
+{
+	paxos_put_uint(buf, op->slot, 8);
+	paxos_put_uint(buf, op->n_members, 1);
+	for (int i = 0; i < op->n_members; i++)
+	{
+		paxos_put_uint(buf, op->members[i].node, 2);
+		paxos_put_uint(buf, op->members[i].announced, 1);
+	}
+}
+
 char *
 paxos_command_encode(const PaxosCommand *command, Size *len)
 {
 	StringInfoData buf;
+	int version = paxos_version_in_use();
 	bool has_lease = command->lease != 0;
+	bool has_as_of = command->as_of != 0 && version >= PAXOS_VERSION_1_4;
 	bool is_fragment = command->kind == PAXOS_COMMAND_PART && command->u.part.fragment != NULL;
 
 	initStringInfo(&buf);
-	paxos_put_uint(&buf, paxos_version_in_use(), 1);
+	paxos_put_uint(&buf, version, 1);
 	paxos_put_uint(&buf, command->kind, 1);
 	paxos_put_uint(&buf,
 				   (command->has_request_id ? HEADER_REQUEST_ID : 0) |
-					   (has_lease ? HEADER_LEASE : 0) | (is_fragment ? HEADER_FRAGMENT : 0),
+					   (has_lease ? HEADER_LEASE : 0) | (is_fragment ? HEADER_FRAGMENT : 0) |
+					   (has_as_of ? HEADER_AS_OF : 0),
 				   1);
 	if (command->has_request_id)
 	{
@@ -508,6 +525,8 @@ paxos_command_encode(const PaxosCommand *command, Size *len)
 	}
 	if (has_lease)
 		paxos_put_uint(&buf, (uint64) command->lease, 8);
+	if (has_as_of)
+		paxos_put_uint(&buf, command->as_of, 8);
 
 	switch (command->kind)
 	{
@@ -530,6 +549,9 @@ paxos_command_encode(const PaxosCommand *command, Size *len)
 			break;
 		case PAXOS_COMMAND_ANALYZE:
 			put_analyze(&buf, &command->u.analyze);
+			break;
+		case PAXOS_COMMAND_MISSED:
+			put_missed(&buf, &command->u.missed);
 			break;
 		case PAXOS_COMMAND_SET:
 			put_set(&buf, &command->u.set);
@@ -658,6 +680,23 @@ get_analyze(PaxosReader *r, PaxosAnalyzeOp *op)
 	op->names = palloc0(sizeof(char *) * (2 * op->n_tables + 1));
 	for (int i = 0; i < 2 * op->n_tables && !r->bad; i++)
 		op->names[i] = paxos_get_string_required(r);
+}
+
+static void
+get_missed(PaxosReader *r, PaxosMissedOp *op)
+{
+	r->bad |= r->version < PAXOS_VERSION_1_4;
+	op->slot = paxos_get_uint(r, 8);
+	op->n_members = paxos_get_count(r, 1, 2 + 1);
+	op->members = palloc0(sizeof(PaxosMissingMember) * (op->n_members + 1));
+	for (int i = 0; i < op->n_members && !r->bad; i++)
+	{
+		px_node node = (px_node) paxos_get_uint(r, 2);
+		uint64 announced = paxos_get_uint(r, 1);
+
+		op->members[i] = (PaxosMissingMember){node, announced != 0};
+		r->bad |= announced > 1;
+	}
 }
 
 static void
@@ -1051,6 +1090,8 @@ paxos_command_decode(const char *bytes, Size len, PaxosCommand *command)
 	flags = (uint8) paxos_get_uint(&r, 1);
 	if (version >= PAXOS_VERSION_1_2)
 		known_flags |= HEADER_LEASE | (kind == PAXOS_COMMAND_PART ? HEADER_FRAGMENT : 0);
+	if (version >= PAXOS_VERSION_1_4)
+		known_flags |= HEADER_AS_OF;
 	if (r.bad || (flags & ~known_flags) != 0)
 		return false;
 	if ((flags & HEADER_REQUEST_ID) != 0)
@@ -1067,6 +1108,12 @@ paxos_command_decode(const char *bytes, Size len, PaxosCommand *command)
 	{
 		command->lease = (int64) paxos_get_uint(&r, 8);
 		if (command->lease <= 0)
+			return false;
+	}
+	if ((flags & HEADER_AS_OF) != 0)
+	{
+		command->as_of = paxos_get_uint(&r, 8);
+		if (command->as_of == 0)
 			return false;
 	}
 
@@ -1101,6 +1148,10 @@ paxos_command_decode(const char *bytes, Size len, PaxosCommand *command)
 		case PAXOS_COMMAND_ANALYZE:
 			command->kind = PAXOS_COMMAND_ANALYZE;
 			get_analyze(&r, &command->u.analyze);
+			break;
+		case PAXOS_COMMAND_MISSED:
+			command->kind = PAXOS_COMMAND_MISSED;
+			get_missed(&r, &command->u.missed);
 			break;
 		case PAXOS_COMMAND_SET:
 			if (version < PAXOS_VERSION_SETS)

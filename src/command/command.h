@@ -27,7 +27,8 @@ typedef enum PaxosCommandKind
 	PAXOS_COMMAND_SET = 5,
 	PAXOS_COMMAND_TXN = 6,
 	PAXOS_COMMAND_PART = 7,
-	PAXOS_COMMAND_ANALYZE = 8 /* from version 5 on */
+	PAXOS_COMMAND_ANALYZE = 8, /* from version 5 on */
+	PAXOS_COMMAND_MISSED = 9   /* from version 6 on */
 } PaxosCommandKind;
 
 static inline bool
@@ -307,6 +308,20 @@ typedef struct PaxosAnalyzeOp
 	char **names; /* the schema and the name of each, in turn */
 } PaxosAnalyzeOp;
 
+typedef struct PaxosMissingMember
+{
+	px_node node;
+	bool announced; /* it has confirmed that it knows of the DDL */
+} PaxosMissingMember;
+
+/* DDL up to 'slot' is about to return, although these members may not have applied it (protocol.md § 9.4). */
+typedef struct PaxosMissedOp
+{
+	px_slot slot;
+	int n_members;
+	PaxosMissingMember *members;
+} PaxosMissedOp;
+
 /*
  * How a transaction holds a row: the first four are PostgreSQL's row locks, in their
  * order (LockTupleMode), a change among them.  READ is what a serializable
@@ -486,6 +501,7 @@ typedef struct PaxosCommand
 	pg_uuid_t request_id;
 	uint64 request_retention_us; /* in log time, from the origin's setting */
 	int64 lease;                 /* unless 0: no effect if this row of paxos.session has ended */
+	px_slot as_of; /* unless 0, from version 6 on: no effect if the origin has missed DDL since */
 	union
 	{
 		PaxosKeyedOp keyed;
@@ -496,11 +512,15 @@ typedef struct PaxosCommand
 		PaxosTxn txn;
 		PaxosSetPart part;
 		PaxosAnalyzeOp analyze;
+		PaxosMissedOp missed;
 	} u;
 } PaxosCommand;
 
 /* The result of a command whose lease had ended at its slot (leases/advisory_fence.c). */
 #define PAXOS_ERRCODE_LEASE_ENDED ERRCODE_ADMIN_SHUTDOWN
+
+/* And of one whose 'as_of' has failed, or could not be checked.  No client sees it. */
+#define PAXOS_ERRCODE_MISSED_DDL ERRCODE_SNAPSHOT_TOO_OLD
 
 /*
  * The least that a column can take in a command: attnum, op and the length of its text; and a keyed

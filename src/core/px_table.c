@@ -82,6 +82,12 @@ px_key_definitions(void)
 }
 
 uint64_t
+px_key_missed(px_node node)
+{
+	return px_key_whole(INT64_MIN + node);
+}
+
+uint64_t
 px_key_gone(uint64_t key)
 {
 	return finish(px_fold(key, UINT64_MAX - 3));

@@ -43,6 +43,9 @@ extern uint64_t px_key_whole(int64_t table);
 /* Changes with every definition, whatever it is about. */
 extern uint64_t px_key_definitions(void);
 
+/* Changes when the log says that this node has missed DDL (protocol.md § 9.4). */
+extern uint64_t px_key_missed(px_node node);
+
 /* Three more for each key, of a row or a table: it goes; it is locked FOR SHARE, FOR KEY SHARE. */
 extern uint64_t px_key_gone(uint64_t key);
 extern uint64_t px_key_shared(uint64_t key);

@@ -271,6 +271,21 @@ px_window_record(px_window *w, const px_window_span *span, px_slot slot, px_keys
 	return true;
 }
 
+void
+px_window_mark(px_window *w, px_slot slot, uint64_t key)
+{
+	remember(w, slot, key);
+}
+
+bool
+px_window_marked(px_window *w, px_slot slot, px_slot since, uint64_t key)
+{
+	static const px_window_span always = {0, 0};
+
+	return !reaches_back(w, &always, slot, since) ||
+		   last_change(w, key, first_behind(w, since)) != 0;
+}
+
 /* ---- stored ---- */
 
 static void

@@ -86,6 +86,13 @@ extern int px_window_changes(px_window *w, const px_window_span *span, px_slot s
 /* These were changed at this slot.  False: nothing is noted now, and nothing to keep. */
 extern bool px_window_record(px_window *w, const px_window_span *span, px_slot slot, px_keys keys);
 
+/*
+ * A mark is a key that is recorded even while the window is not kept.  The second function tells whether the mark was set
+ * behind 'since', for a command at 'slot'.  It also says so if the window does not reach back that far.
+ */
+extern void px_window_mark(px_window *w, px_slot slot, uint64_t key);
+extern bool px_window_marked(px_window *w, px_slot slot, px_slot since, uint64_t key);
+
 /* ---- as it is stored, and travels in snapshots ---- */
 
 /* Of one key: slot and key, little-endian. */

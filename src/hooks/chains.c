@@ -61,6 +61,7 @@
 #include "large_objects/watch.h"
 #include "leases/cascade.h"
 #include "logical/subscribed.h"
+#include "reads/definitions.h"
 #include "reads/read_consistency.h"
 #include "reads/read_only_report.h"
 #include "roles/other_database.h"
@@ -286,6 +287,7 @@ static PaxosUtilityHandler *const utility_chain[] = {
 	paxos_read_only_utility,
 	paxos_unplanned_calls_utility,
 	paxos_alone_utility,
+	paxos_definitions_utility, /* waits for the log, before any name is looked up */
 	paxos_index_function_utility,
 	paxos_large_object_utility, /* locks objects, and captures them after the rest has run */
 	paxos_analyze_utility,

@@ -28,7 +28,8 @@
 #include "hooks/generated_columns.h"
 #include "hooks/query.h"
 #include "hooks/row_digest.h"
-#include "reads/transparent_read.h"
+#include "base/settings.h"
+#include "session/missed_ddl.h"
 #include "row_locks/access_method.h"
 #include "row_locks/locking_clause.h"
 #include "row_locks/queue.h"
@@ -99,7 +100,8 @@ refuse_expanded_calls(Query *query)
 void
 paxos_query_analyze(ParseState *state, Query *query)
 {
-	paxos_transparent_before_plan();
+	if (paxos_transparent_reads)
+		paxos_plan_begin();
 
 	/* Statements that hold a query have had it analyzed with them. */
 	if (query->commandType == CMD_UTILITY)

@@ -13,6 +13,7 @@
 #include "utils/fmgroids.h"
 
 #include "base/require.h"
+#include "base/settings.h"
 #include "base/shmem.h"
 #include "command/command.h"
 #include "command/result.h"
@@ -25,6 +26,7 @@
 #include "session/command_lock.h"
 #include "session/doomed.h"
 #include "session/late_cancel.h"
+#include "session/missed_ddl.h"
 #include "session/send_parts.h"
 #include "session/wait.h"
 #include "table_locks/held.h"
@@ -84,6 +86,35 @@ privileges_stand(const PaxosCommand *command, PaxosCommandResult *result)
 	return false;
 }
 
+/* The same about DDL, once this node has applied all that was acknowledged before the statement. */
+static bool
+plan_stands(PaxosCommandResult *result)
+{
+	if (paxos_plan_confirm(false))
+		return true;
+	*result = (PaxosCommandResult){
+		.failed = true,
+		.sqlstate = ERRCODE_T_R_SERIALIZATION_FAILURE,
+		.message = pstrdup("could not serialize access due to concurrent DDL on another node"),
+		.hint = pstrdup("The statement might succeed if retried.")};
+	return false;
+}
+
+/* Gives the command the condition that this node has missed no DDL, or else waits to find that out. */
+static bool
+plan_may_stand(PaxosCommand *command, PaxosCommandResult *result)
+{
+	if (!paxos_transparent_reads || !paxos_kind_is_keyed(command->kind))
+		return true;
+	paxos_plan_begin();
+	if (!paxos_plan_is_in_doubt(&command->as_of))
+		return true;
+	command->as_of = 0;
+	paxos_refuse_if_stuck();
+	(void) paxos_wait_up_to_date();
+	return plan_stands(result);
+}
+
 static px_slot
 submit(const PaxosCommand *command, bool urgent, PaxosCommandResult *result)
 {
@@ -97,7 +128,7 @@ submit(const PaxosCommand *command, bool urgent, PaxosCommandResult *result)
 	List *locks;
 
 	paxos_cancel_resume();
-	if (!privileges_stand(command, result))
+	if ((!urgent && !plan_may_stand(&fenced, result)) || !privileges_stand(command, result))
 		return 0;
 	locks = paxos_keyed_lock(command);
 	fenced.lease = paxos_advisory_lease;
@@ -119,6 +150,14 @@ submit(const PaxosCommand *command, bool urgent, PaxosCommandResult *result)
 			paxos_command_decided = decided;
 		}
 		paxos_advisory_fence_check_result(result);
+		if (result->failed && result->sqlstate == PAXOS_ERRCODE_MISSED_DDL && fenced.as_of != 0)
+		{
+			if (!plan_stands(result))
+				break;
+			fenced.as_of = 0;
+			bytes = paxos_command_encode(&fenced, &len);
+			continue;
+		}
 		if (!result->failed || result->sqlstate != ERRCODE_LOCK_NOT_AVAILABLE)
 			break;
 		if (!paxos_held_wait(command, &waited_us))

@@ -66,6 +66,7 @@
 #include "parallel_apply/leader.h"
 #include "replicated/parts.h"
 #include "roles/witness.h"
+#include "session/missed_ddl.h"
 #include "session/doomed.h"
 #include "session/queue.h"
 #include "session/running_command.h"
@@ -359,6 +360,7 @@ load_snapshot(const px_acceptor *a)
 	PG_TRY();
 	{
 		at = paxos_snapshot_load(at_least);
+		paxos_missed_record(at, false); /* as the slots that it has skipped may say */
 		if (at == 0)
 			ereport(ERROR,
 					(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),

@@ -28,6 +28,7 @@
 #include "reads/availability.h"
 #include "reads/staleness.h"
 #include "session/fitness.h"
+#include "session/missed_ddl.h"
 #include "session/wait.h"
 
 /* An election begins within two election timeouts; the third is for carrying it out. */
@@ -105,7 +106,10 @@ paxos_try_catch_up(void)
 	if (!is_member_with_tables() || paxos_now_us() >= deadline)
 		return false;
 	paxos_use_note();
-	return paxos_up_to_date_in_time(deadline);
+	if (!paxos_up_to_date_in_time(deadline))
+		return false;
+	paxos_missed_node_is_current();
+	return true;
 }
 
 bool

@@ -58,6 +58,7 @@
  *
  * - Some waits come before the statement is parsed, and a client's statement waits once at most
  *   (reads/transparent_read.c).  One that locks a row by its key may not wait at all (row_locks/point_read.c).
+ * - The statement also sees the DDL that was acknowledged before it (reads/definitions.c).
  * - Checks of foreign keys wait like other queries.  INSERT and COPY FROM wait for their checks of unique
  *   keys, unless the locks on new keys see to that (paxos.row_locks = cluster).
  * - There is no 25001.  A query in a function gets a new snapshot if that of its caller is too old, which
@@ -73,14 +74,7 @@
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/namespace.h"
-#include "catalog/pg_attribute.h"
 #include "catalog/pg_class.h"
-#include "catalog/pg_constraint.h"
-#include "catalog/pg_index.h"
-#include "catalog/pg_largeobject_metadata.h"
-#include "catalog/pg_namespace.h"
-#include "catalog/pg_proc.h"
-#include "catalog/pg_type.h"
 #include "executor/executor.h"
 #include "fmgr.h"
 #include "miscadmin.h"
@@ -88,6 +82,7 @@
 #include "tcop/pquery.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
+#include "utils/inval.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
@@ -100,11 +95,13 @@
 #include "ddl/trial/trial.h"
 #include "leases/fence.h"
 #include "net/connection.h"
+#include "reads/definitions.h"
 #include "reads/read_consistency.h"
 #include "reads/read_snapshot.h"
 #include "reads/transparent_read.h"
 #include "replicated/watermark.h"
 #include "row_locks/point_read.h"
+#include "session/missed_ddl.h"
 #include "session/wait.h"
 #include "tables/table.h"
 #include "writeset/calls.h"
@@ -299,7 +296,12 @@ wait_for(const PaxosWaited *want)
 	}
 	else if (slot != 0)
 		paxos_wait_applied(slot);
-	return want->fence != 0 ? Max(slot, paxos_fence_wait()) : slot;
+	if (want->fence != 0)
+		slot = Max(slot, paxos_fence_wait());
+
+	/* The privileges must not be older than the rows. */
+	AcceptInvalidationMessages();
+	return slot;
 }
 
 /* ------------------------------------------------------------------
@@ -380,34 +382,6 @@ must_wait(const PlannedStmt *stmt)
 			return true;
 	}
 	return paxos_calls_reader(stmt);
-}
-
-/* Does it ask which tables, columns, types, functions or large objects there are? */
-static bool
-reads_definitions(const PlannedStmt *stmt)
-{
-	ListCell *lc;
-
-	foreach (lc, stmt->rtable)
-	{
-		RangeTblEntry *rte = lfirst_node(RangeTblEntry, lc);
-
-		if (rte->rtekind != RTE_RELATION)
-			continue;
-		switch (rte->relid)
-		{
-			case RelationRelationId:
-			case AttributeRelationId:
-			case ConstraintRelationId:
-			case IndexRelationId:
-			case LargeObjectMetadataRelationId:
-			case NamespaceRelationId:
-			case ProcedureRelationId:
-			case TypeRelationId:
-				return true;
-		}
-	}
-	return false;
 }
 
 static bool
@@ -551,13 +525,14 @@ wait_before_start(QueryDesc *query)
 	bool deferred = waits && can_defer_wait(query);
 
 	if (waits && !deferred)
-	{
 		freshen(query);
-		paxos_transparent_check_plan();
-	}
-	else if (!waits && !paxos_trying && can_be_fresh(query) &&
-			 reads_definitions(query->plannedstmt) && paxos_member_here() &&
-			 (!paxos_reads_are_transparent() || paxos_statement_try_read_index()))
+	if (waits && !deferred && paxos_reads_are_transparent() && !IsolationUsesXactSnapshot())
+		paxos_definitions_confirm(query);
+	else
+		paxos_definitions_check(query, waits && paxos_reads_are_transparent());
+	if (!waits && !paxos_trying && can_be_fresh(query) &&
+		paxos_reads_definitions(query->plannedstmt) && paxos_member_here() &&
+		(!paxos_reads_are_transparent() || paxos_statement_try_read_index()))
 	{
 		freshen(query);
 		waits = true;
@@ -570,9 +545,10 @@ wait_before_start(QueryDesc *query)
 void
 paxos_read_start(PaxosExecutorCall *e)
 {
-	bool deferred;
+	bool runs = (e->flags & EXEC_FLAG_EXPLAIN_ONLY) == 0;
+	bool deferred = false;
 
-	if (paxos_witness && (e->flags & EXEC_FLAG_EXPLAIN_ONLY) == 0)
+	if (paxos_witness && runs)
 	{
 		ListCell *lc;
 
@@ -584,8 +560,12 @@ paxos_read_start(PaxosExecutorCall *e)
 				paxos_refuse_on_witness(rte->relid);
 		}
 	}
-	deferred =
-		(e->flags & EXEC_FLAG_EXPLAIN_ONLY) == 0 && !stand_aside() && wait_before_start(e->query);
+	if (runs && paxos_transparent_reads)
+		paxos_plan_begin();
+	if (runs && !stand_aside())
+		deferred = wait_before_start(e->query);
+	else if (runs && paxos_transparent_reads)
+		paxos_definitions_check(e->query, false);
 	paxos_read_within(e);
 	if (deferred)
 		paxos_point_read_watch(e->query);

@@ -15,8 +15,8 @@
  *
  * These waits are skipped on a node that is unavailable (reads/availability.c).  A statement that reads a
  * consensus table then still waits in the executor, or fails there.  A name that is not found gives
- * 57P03, because the object may well exist.  So does DDL that the node applies while the statement waits: it
- * may need the statement's locks (session/doomed.c), or have outdated its plan.
+ * 57P03, because the object may well exist.  So does DDL that needs the locks of a waiting statement
+ * (session/doomed.c).  Other DDL makes it start over with a new plan (reads/definitions.c).
  *
  * The client has sent a message before the server begins to process it.  So one read index serves
  * everything that the message does: all statements of a simple query, and all queries of their functions
@@ -28,7 +28,6 @@
 
 #include "access/xact.h"
 #include "miscadmin.h"
-#include "utils/inval.h"
 #include "utils/snapmgr.h"
 
 #include "base/settings.h"
@@ -38,6 +37,7 @@
 #include "reads/read_consistency.h"
 #include "reads/transparent_read.h"
 #include "session/doomed.h"
+#include "session/missed_ddl.h"
 #include "session/wait.h"
 
 /* The last wait: for which message, and the slot that was applied after it. */
@@ -50,9 +50,6 @@ static bool request_has_waited = false;
 
 /* The wait before the current request has failed. */
 static bool node_is_unavailable = false;
-
-/* Then: the slot that had been applied before the latest query was planned. */
-static px_slot planned_at = 0;
 
 static bool snapshot_is_valid = false;
 
@@ -68,8 +65,8 @@ paxos_reads_are_transparent(void)
 /* ---- one wait for each message ---- */
 
 /* Background workers need not set the timestamp for each statement. */
-static bool
-message_has_waited(void)
+bool
+paxos_message_has_waited(void)
 {
 	return request_has_waited ||
 		   (MyBackendType == B_BACKEND && waited_for == GetCurrentStatementStartTimestamp());
@@ -78,7 +75,7 @@ message_has_waited(void)
 px_slot
 paxos_statement_read_index(void)
 {
-	if (!message_has_waited())
+	if (!paxos_message_has_waited())
 	{
 		read_index = paxos_wait_up_to_date();
 		waited_for = GetCurrentStatementStartTimestamp();
@@ -98,7 +95,7 @@ try_wait(void)
 bool
 paxos_statement_try_read_index(void)
 {
-	if (message_has_waited())
+	if (paxos_message_has_waited())
 		return true;
 	if (!try_wait())
 		return false;
@@ -106,26 +103,16 @@ paxos_statement_try_read_index(void)
 	return true;
 }
 
-/* ---- plans that were made before the node had caught up ---- */
-
-void
-paxos_transparent_before_plan(void)
+bool
+paxos_request_has_waited(void)
 {
-	if (!node_is_unavailable)
-		return;
-	planned_at = paxos_applied_here();
-	AcceptInvalidationMessages();
+	return request_has_waited;
 }
 
-/* A plan's locks do not keep DDL from replacing a function, or from attaching a partition. */
-void
-paxos_transparent_check_plan(void)
+bool
+paxos_request_began_unavailable(void)
 {
-	if (node_is_unavailable && message_has_waited() &&
-		Min(paxos_queue_defined(), read_index) > planned_at)
-		ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
-						errmsg("the statement was planned before this node had caught up with DDL"),
-						errhint("Retry the transaction.")));
+	return node_is_unavailable;
 }
 
 /* ---- transaction snapshots ---- */
@@ -200,6 +187,9 @@ void
 paxos_transparent_at_transaction_end(void)
 {
 	snapshot_is_valid = request_has_waited;
+	paxos_writes_forget();
+	if (MyBackendType != B_BACKEND)
+		paxos_plan_forget();
 }
 
 /* ---- requests ---- */
@@ -234,28 +224,30 @@ paxos_transparent_awaits_requests(void)
 	return paxos_reads_are_transparent() && paxos_serves_client() && paxos_input_can_be_seen();
 }
 
-void
-paxos_transparent_before_request(bool simple_query)
+static void
+wait_before_request(void)
 {
-	bool for_snapshot;
-
-	if (!paxos_transparent_awaits_requests())
-		return;
-	simple_request = simple_query;
-	for_snapshot = transaction_snapshot_is_next();
-	if (!for_snapshot && paxos_looks_available())
-		return;
 	if (try_wait())
 	{
-		request_has_waited = simple_query;
+		request_has_waited = simple_request;
 		snapshot_is_valid = snapshot_is_valid || !FirstSnapshotSet;
 	}
 	else if (!paxos_lacks_extension())
 	{
 		node_is_unavailable = true;
-		planned_at = paxos_applied_here();
 		paxos_began_behind |= !IsTransactionOrTransactionBlock();
 	}
+}
+
+void
+paxos_transparent_before_request(bool simple_query)
+{
+	if (!paxos_transparent_awaits_requests())
+		return;
+	simple_request = simple_query;
+	if (transaction_snapshot_is_next() || !paxos_looks_available())
+		wait_before_request();
+	paxos_plan_begin_anew();
 }
 
 void
@@ -271,6 +263,7 @@ void
 paxos_transparent_after_request(void)
 {
 	simple_request = request_has_waited = node_is_unavailable = false;
+	paxos_plan_forget();
 	paxos_began_behind &= IsTransactionOrTransactionBlock();
 	snapshot_is_valid = snapshot_is_valid && FirstSnapshotSet;
 	if (error_context_stack == &missing_name_callback)

@@ -26,12 +26,7 @@ extern void paxos_transparent_begin_request(void);
 /* Before every ReadyForQuery. */
 extern void paxos_transparent_after_request(void);
 
-/* ---- for hooks/query.c ---- */
-
-/* To be called when a statement has been analyzed. */
-extern void paxos_transparent_before_plan(void);
-
-/* ---- for reads/read_consistency.c ---- */
+/* ---- for the other files of this folder ---- */
 
 /* The read index for the client's current statement, which this node has applied on return. */
 extern px_slot paxos_statement_read_index(void);
@@ -39,8 +34,12 @@ extern px_slot paxos_statement_read_index(void);
 /* The same, but an unavailable node raises no error, and returns false. */
 extern bool paxos_statement_try_read_index(void);
 
-/* To be called when a query has waited.  Raises 57P03 if its plan may lack DDL that the wait has brought. */
-extern void paxos_transparent_check_plan(void);
+/* Has the client's current message waited for a read index?  Has it done so before it was parsed? */
+extern bool paxos_message_has_waited(void);
+extern bool paxos_request_has_waited(void);
+
+/* Has the wait before the request failed? */
+extern bool paxos_request_began_unavailable(void);
 
 /* To be called after BEGIN, SET and the like, which may be followed by a transaction's snapshot. */
 extern void paxos_transparent_after_utility(const PlannedStmt *pstmt, const char *query_string);

@@ -217,6 +217,21 @@ paxos_window_note(const PaxosReplicated *r, px_slot slot, const uint64 *keys, in
 		append_entries(&unsaved, slot, keys, n);
 }
 
+void
+paxos_window_mark_missed(px_slot slot, px_node node)
+{
+	uint64 key = px_key_missed(node);
+
+	px_window_mark(window, slot, key);
+	append_entries(&unsaved, slot, &key, 1);
+}
+
+bool
+paxos_window_has_missed(px_slot slot, px_slot since, px_node node)
+{
+	return px_window_marked(window, slot, since, px_key_missed(node));
+}
+
 /* Does it keep others away from its tables? */
 static bool
 keeps_away(const PaxosDdlOp *op)

@@ -53,4 +53,8 @@ extern void paxos_window_row_committed(const PaxosReplicated *r, px_slot slot, c
 /* After an error, or when the state was replaced: read it anew. */
 extern void paxos_window_reset(void);
 
+/* The log says at this slot that the node has missed DDL.  And: may it have said so behind 'since'? */
+extern void paxos_window_mark_missed(px_slot slot, px_node node);
+extern bool paxos_window_has_missed(px_slot slot, px_slot since, px_node node);
+
 #endif /* PAXOS_REPLICATED_WINDOW_H */

@@ -16,7 +16,8 @@
  * snapshot.
  *
  * A node that has been cut off may still take itself for the lock manager, or use the locks that it has kept.  So a
- * lock counts only on a node that has just been up to date, and has no reason to doubt that it is fit.
+ * lock counts only on a node that has just been up to date, and has no reason to doubt that it is fit.  If it is wrong about
+ * that, the transaction cannot commit.  A statement that would show the row to the client before then waits like any other read.
  *
  * State: the scans of such statements; each entry lives in its query's memory.
  */
@@ -39,6 +40,7 @@
 #include "base/compat.h"
 #include "base/settings.h"
 #include "reads/availability.h"
+#include "reads/definitions.h"
 #include "reads/read_snapshot.h"
 #include "reads/transparent_read.h"
 #include "row_locks/access_method.h"
@@ -123,13 +125,22 @@ scans_by_primary_key(const PlannedStmt *stmt, const Plan *scan)
 	return result;
 }
 
+/* The result of an autocommit statement is sent when it has committed. */
+static bool
+shows_row_before_commit(const PlannedStmt *stmt)
+{
+	return (stmt->hasReturning || (stmt->commandType == CMD_SELECT && stmt->rowMarks != NIL)) &&
+		   IsTransactionBlock() && !InNoForceRLSOperation();
+}
+
 bool
 paxos_is_point_read(const PlannedStmt *stmt)
 {
 	const Plan *plan = stmt->planTree;
 	bool locks = true;
 
-	if (!paxos_row_locks_replace_read_index() || stmt->subplans != NIL || paxos_calls_reader(stmt))
+	if (!paxos_row_locks_replace_read_index() || stmt->subplans != NIL ||
+		paxos_calls_reader(stmt) || shows_row_before_commit(stmt))
 		return false;
 	if (stmt->commandType == CMD_SELECT)
 	{
@@ -325,6 +336,7 @@ fetch_row(PlanState *scan)
 
 		/* Another query with this snapshot can have waited since this one has started. */
 		(void) paxos_statement_read_index();
+		paxos_definitions_confirm(NULL);
 		if (paxos_snapshot_waited(estate->es_snapshot) == NULL)
 			paxos_snapshot_note_wait(estate->es_snapshot, &waited, true);
 		estate->es_snapshot = paxos_snapshot_use(estate->es_snapshot, true);

@@ -98,6 +98,17 @@ paxos_is_fit(px_node node)
 	return px_is_fit(paxos_grade(node));
 }
 
+bool
+paxos_is_judged_fit(px_node node)
+{
+	bool judged;
+
+	SpinLockAcquire(&shared->mutex);
+	judged = shared->roster.valid_until != 0;
+	SpinLockRelease(&shared->mutex);
+	return judged && paxos_is_fit(node);
+}
+
 void
 paxos_fitness_stream_closed(px_usec now)
 {

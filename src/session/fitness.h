@@ -11,6 +11,9 @@ extern px_rating paxos_rating(px_node node);
 extern px_grade paxos_grade(px_node node);
 extern bool paxos_is_fit(px_node node);
 
+/* The same, but false in a cluster that judges nobody. */
+extern bool paxos_is_judged_fit(px_node node);
+
 /* Is this node fit, by a grade that is newer than the last loss of the leader's stream? */
 extern bool paxos_fitness_is_certain(void);
 extern void paxos_fitness_stream_closed(px_usec now);

@@ -235,36 +235,46 @@ spi_is_connected(void)
  * function, trigger, procedure or DO block, which could fail and roll back after
  * it.  A portal of its own is not enough: a function's cursor has one.
  */
+static bool
+is_clients_plan(const PlannedStmt *plan, int depth)
+{
+	if (planner_depth > 0 || executor_depth != depth || ActivePortal == NULL || spi_is_connected())
+		return false;
+	if (utility_depth == 0)
+		return (plan == adopted || is_plan_of_portal(plan)) &&
+			   (ActivePortal->cursorOptions & CURSOR_OPT_HOLD) == 0;
+	return utility_depth == 1 && utility_runs_plan && error_context_stack == utility_context;
+}
+
+static bool
+has_one_plan(void)
+{
+	return ActivePortal != NULL && list_length(ActivePortal->stmts) == 1 &&
+		   (utility_depth == 0 || !utility_may_run_several);
+}
+
+bool
+paxos_is_clients_only_plan(const PlannedStmt *plan)
+{
+	return has_one_plan() && is_clients_plan(plan, 0);
+}
+
 bool
 paxos_stands_alone(PlannedStmt *plan, int depth)
 {
 	bool extended;
 
-	if (IsTransactionBlock() || IsSubTransaction() || planner_depth > 0 ||
-		executor_depth != depth || ActivePortal == NULL || spi_is_connected())
+	if (IsTransactionBlock() || IsSubTransaction() || !is_clients_plan(plan, depth))
 		return false;
-	if (utility_depth == 0)
-	{
-		if ((plan != adopted && !is_plan_of_portal(plan)) ||
-			(ActivePortal->cursorOptions & CURSOR_OPT_HOLD) != 0)
-			return false;
-		extended = ActivePortal->visible;
-	}
-	else
-	{
-		if (utility_depth > 1 || !utility_runs_plan || error_context_stack != utility_context)
-			return false;
-		extended = utility_extended;
-	}
+	extended = utility_depth == 0 ? ActivePortal->visible : utility_extended;
 	return !extended || (depth == 0 && ActivePortal->status != PORTAL_ACTIVE) || sync_follows();
 }
 
 bool
 paxos_runs_alone(PlannedStmt *plan)
 {
-	return (MyXactFlags & XACT_FLAGS_PIPELINING) == 0 && ActivePortal != NULL &&
-		   list_length(ActivePortal->stmts) == 1 &&
-		   (utility_depth == 0 || !utility_may_run_several) && paxos_stands_alone(plan, 1);
+	return (MyXactFlags & XACT_FLAGS_PIPELINING) == 0 && has_one_plan() &&
+		   paxos_stands_alone(plan, 1);
 }
 
 const char *

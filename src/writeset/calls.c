@@ -28,6 +28,7 @@
 #include "catalog/pg_proc.h"
 #include "nodes/nodeFuncs.h"
 #include "utils/fmgroids.h"
+#include "utils/fmgrtab.h"
 #include "utils/syscache.h"
 
 #include "base/own_objects.h"
@@ -38,15 +39,33 @@
 #include "writeset/function_reach.h"
 
 #define CALLS_READER 0x70617872
+#define CALLS_INQUIRY 0x70617869
 
 /* No cache has this number.  Such an item holds the OID of a function that may write. */
 #define WRITER_ITEM (-1)
 
+/* The same for any function that is not built in or written in C. */
+#define USER_ITEM (-2)
+
 typedef struct Called
 {
 	bool reader;
+	bool inquiry;
 	List *writers;
+	List *user_functions;
 } Called;
+
+/* has_table_privilege() and the like; there are some 80 of them. */
+static bool
+is_privilege_inquiry(Oid function)
+{
+	uint16 index = function <= fmgr_last_builtin_oid ? fmgr_builtin_oid_index[function]
+													 : InvalidOidBuiltinMapping;
+	const char *name = index != InvalidOidBuiltinMapping ? fmgr_builtins[index].funcName : "";
+
+	return strncmp(name, "has_", strlen("has_")) == 0 ||
+		   strncmp(name, "pg_has_role", strlen("pg_has_role")) == 0;
+}
 
 /* (Those of schema paxos read no consensus table; a view of what goes on must not wait.) */
 static bool
@@ -60,6 +79,7 @@ look_at_function(Oid function, void *context)
 	called->reader |= (paxos_large_object_use(function) & PAXOS_LARGE_OBJECT_LOOKS_UP) != 0;
 	if (function == F_LO_PUT || function == F_LO_UNLINK)
 		called->writers = list_append_unique_oid(called->writers, function);
+	called->inquiry |= is_privilege_inquiry(function);
 	if (function < FirstNormalObjectId)
 		return false;
 	tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(function));
@@ -72,8 +92,12 @@ look_at_function(Oid function, void *context)
 		(form->pronamespace != paxos_own_schema() ||
 		 !paxos_is_own_object(ProcedureRelationId, function)))
 		called->reader = true;
-	if (is_volatile && form->prolang != ClanguageId && form->prolang != INTERNALlanguageId)
-		called->writers = list_append_unique_oid(called->writers, function);
+	if (form->prolang != ClanguageId && form->prolang != INTERNALlanguageId)
+	{
+		called->user_functions = list_append_unique_oid(called->user_functions, function);
+		if (is_volatile)
+			called->writers = list_append_unique_oid(called->writers, function);
+	}
 	ReleaseSysCache(tuple);
 	return false;
 }
@@ -129,7 +153,32 @@ paxos_calls_plan(PaxosPlannerCall *p)
 		mark(stmt, PROCOID, CALLS_READER);
 	for (int i = 0; is_select && i < list_length(called.writers); i++)
 		mark(stmt, WRITER_ITEM, list_nth_oid(called.writers, i));
+	for (int i = 0; is_select && i < list_length(called.user_functions); i++)
+		mark(stmt, USER_ITEM, list_nth_oid(called.user_functions, i));
+	if (called.inquiry)
+		mark(stmt, PROCOID, CALLS_INQUIRY);
 	return stmt;
+}
+
+bool
+paxos_calls_privilege_inquiry(const PlannedStmt *stmt)
+{
+	return is_marked(stmt, CALLS_INQUIRY);
+}
+
+bool
+paxos_calls_user_function(const PlannedStmt *stmt, bool (*test)(Oid function))
+{
+	ListCell *lc;
+
+	foreach (lc, stmt->invalItems)
+	{
+		const PlanInvalItem *item = lfirst_node(PlanInvalItem, lc);
+
+		if (item->cacheId == USER_ITEM && test(item->hashValue))
+			return true;
+	}
+	return false;
 }
 
 bool

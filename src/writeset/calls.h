@@ -15,6 +15,12 @@ extern bool paxos_calls_reader(const PlannedStmt *stmt);
 /* A SELECT that calls a function which may write a consensus table. */
 extern bool paxos_calls_writer(const PlannedStmt *stmt);
 
+/* A SELECT that calls a function with a body, for which 'test' is true. */
+extern bool paxos_calls_user_function(const PlannedStmt *stmt, bool (*test)(Oid function));
+
+/* A function such as has_table_privilege(). */
+extern bool paxos_calls_privilege_inquiry(const PlannedStmt *stmt);
+
 extern PaxosPlannerHandler paxos_calls_plan;
 
 #endif /* PAXOS_WRITESET_CALLS_H */

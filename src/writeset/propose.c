@@ -99,6 +99,7 @@
 #include "sequences/follow.h"
 #include "session/doomed.h"
 #include "session/hot_rows.h"
+#include "session/missed_ddl.h"
 #include "session/row_handover.h"
 #include "session/send_parts.h"
 #include "session/wait.h"
@@ -1236,6 +1237,11 @@ propose(PaxosCapture *set, bool repeatable)
 		paxos_fence_check();
 		if (set->n_steps > 0)
 			paxos_define_check(set);
+
+		/* After a result, this node knows of all DDL that has returned before the transaction's statements. */
+		command.as_of = paxos_writes_as_of();
+		if (attempt > 1)
+			command.as_of = 0;
 		publish_keys(w);
 		bytes = paxos_command_encode(&command, &len);
 		bytes = paxos_submit_set(bytes, len, leaves && w->n_parts == 0, paxos_row_queue_call_next,

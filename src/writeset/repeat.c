@@ -66,6 +66,7 @@
 #include "replicated/turn.h"
 #include "session/doomed.h"
 #include "session/late_cancel.h"
+#include "session/missed_ddl.h"
 #include "session/wait.h"
 #include "table_locks/held.h"
 #include "tables/table.h"
@@ -380,7 +381,7 @@ typedef struct Repeated
 {
 	px_usec deadline;     /* 0: none */
 	px_slot slot;         /* wait for it; 0: this is the first attempt */
-	bool in_the_way;      /* still, with all rolled back */
+	bool in_the_way;      /* still, with all rolled back; or its plan is outdated */
 	bool changes;         /* it had to do with consensus tables */
 	bool wrote_before;    /* the transaction has, before the first attempt */
 	bool fires_as_commit; /* see prepare_deferred_triggers() */
@@ -439,7 +440,7 @@ attempt(QueryDesc *query, Repeated *r, MemoryContext cxt)
 		r->changes = paxos_writeset_active();
 		paxos_retry_awaits_set = paxos_set_was_left();
 		RollbackAndReleaseCurrentSubTransaction();
-		r->in_the_way = paxos_doomed_holds_lock();
+		r->in_the_way = paxos_doomed_holds_lock() || paxos_writes_are_outdated();
 	}
 	PG_END_TRY();
 	paxos_attempting = false;
@@ -620,7 +621,7 @@ run_until_certified(QueryDesc *query)
 		}
 		if (overtaken && r.in_the_way && paxos_answer_is_held() && paxos_restart_can_replan())
 		{
-			/* DDL waits for a lock of the plan itself. */
+			/* DDL waits for a lock of the plan itself, or has outdated the plan. */
 			take_back(query, false);
 			paxos_answer_end();
 			paxos_restart_replanned(r.slot);

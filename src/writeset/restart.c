@@ -13,6 +13,9 @@
  * so these must stay: columns that RETURNING * has gained are left out, and any other difference
  * is a serialization failure.
  *
+ * Any statement of the client can also start over before it has run at all, if its plan is outdated (reads/definitions.c).
+ * It keeps its locks.
+ *
  * Conflicts over rows need no new plan, and are retried in writeset/repeat.c.  As there, a run that
  * is discarded has used up the sequence values that it drew.
  */
@@ -41,6 +44,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "session/doomed.h"
+#include "session/missed_ddl.h"
 #include "session/wait.h"
 #include "tables/locked.h"
 #include "writeset/alone.h"
@@ -55,7 +59,8 @@ typedef enum Request
 {
 	NO_RESTART,
 	SAME_STATEMENT,
-	NEW_PLAN
+	NEW_PLAN,
+	NEW_PLAN_KEEPING_LOCKS
 } Request;
 
 static Request request = NO_RESTART;
@@ -63,6 +68,10 @@ static PlannedStmt *given_plan = NULL;
 static px_slot awaited_slot = 0;
 static List *to_relock = NIL;
 static bool restarting = false;
+
+/* The query that must not run with its plan. */
+static const QueryDesc *outdated = NULL;
+static LocalTransactionId outdated_in = InvalidLocalTransactionId;
 
 void
 paxos_restart(PlannedStmt *plan)
@@ -157,6 +166,24 @@ paxos_restart_can_replan(void)
 {
 	return !IsolationUsesXactSnapshot() && ActivePortal->strategy != PORTAL_ONE_SELECT &&
 		   !paxos_has_open_cursor();
+}
+
+/* ExecutorFinish() would carry out a data-modifying WITH query of the old plan. */
+static bool
+can_replan_before_run(const QueryDesc *query)
+{
+	return !restarting && !query->plannedstmt->hasModifyingCTE &&
+		   paxos_is_clients_only_plan(query->plannedstmt);
+}
+
+bool
+paxos_restart_outdated(const QueryDesc *query)
+{
+	if ((outdated != NULL && outdated_in == PaxosMyTransaction()) || !can_replan_before_run(query))
+		return false;
+	outdated = query;
+	outdated_in = PaxosMyTransaction();
+	return true;
 }
 
 bool
@@ -265,6 +292,21 @@ raise_definition_changed(void)
 					errhint("The statement might succeed if retried.")));
 }
 
+/* A simple query can have several statements. */
+static List *
+statements_of(const QueryDesc *query)
+{
+	List *statements = raw_parser(query->sourceText, RAW_PARSE_DEFAULT);
+	ListCell *lc;
+
+	foreach (lc, statements)
+	{
+		if (lfirst_node(RawStmt, lc)->stmt_location == query->plannedstmt->stmt_location)
+			return list_make1(lfirst(lc));
+	}
+	return statements;
+}
+
 /*
  * The text of a prepared statement is the whole string that contained the PREPARE.  The plan does not tell which statement
  * in it is meant, because the action of a rule has a location of its own.
@@ -281,7 +323,7 @@ parse_statement(const QueryDesc *query)
 	if (prepared != NULL && strcmp(prepared->plansource->query_string, query->sourceText) == 0)
 		statements = list_make1(copyObject(prepared->plansource->raw_parse_tree));
 	else if (name == NULL)
-		statements = raw_parser(query->sourceText, RAW_PARSE_DEFAULT);
+		statements = statements_of(query);
 	if (list_length(statements) != 1)
 		raise_definition_changed();
 	raw = linitial(statements);
@@ -330,6 +372,7 @@ try_to_plan(const QueryDesc *query, int n_columns)
 	PG_TRY();
 	{
 		(void) paxos_applied_in_time(awaited_slot, paxos_now_us() + SLOT_WAIT_US);
+		paxos_plan_begin_anew();
 		plan = plan_statement(query, n_columns);
 		ReleaseCurrentSubTransaction();
 	}
@@ -382,7 +425,8 @@ start_over(QueryDesc *query, px_usec deadline)
 {
 	TupleDesc columns = CreateTupleDescCopy(query->tupDesc);
 	int flags = query->estate->es_top_eflags;
-	bool replans = request == NEW_PLAN;
+	bool unlocks = request == NEW_PLAN;
+	bool replans = unlocks || request == NEW_PLAN_KEEPING_LOCKS;
 	PlannedStmt *plan = replans ? NULL : given_plan != NULL ? given_plan : query->plannedstmt;
 	List *sequences = NIL;
 	ListCell *lc;
@@ -392,9 +436,13 @@ start_over(QueryDesc *query, px_usec deadline)
 	request = NO_RESTART;
 	ExecutorFinish(query);
 	query->totaltime = NULL; /* statistics count the last run only */
+	if (ActivePortal->queryDesc == query)
+		ActivePortal->tupDesc = columns; /* instead of the executor's */
 	ExecutorEnd(query);
-	if (replans)
+	if (unlocks)
 	{
+		if (!paxos_writeset_pending())
+			paxos_writes_forget();
 		sequences = list_concat(locked_sequences(), to_relock);
 		paxos_release_statement_locks(list_concat(locked_relations(query->plannedstmt), sequences));
 	}
@@ -451,7 +499,16 @@ void
 paxos_restart_run(PaxosExecutorCall *e)
 {
 	request = NO_RESTART;
-	paxos_executor_pass(e);
+	if (unlikely(e->query == outdated) && outdated_in == PaxosMyTransaction())
+	{
+		if (!can_replan_before_run(e->query))
+			raise_definition_changed();
+		outdated = NULL;
+		request = NEW_PLAN_KEEPING_LOCKS;
+		awaited_slot = 0;
+	}
+	else
+		paxos_executor_pass(e);
 	if (unlikely(request != NO_RESTART))
 		run_again(e);
 }

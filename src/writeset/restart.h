@@ -29,6 +29,12 @@ extern void paxos_restart_relock(const List *sequences);
 
 extern bool paxos_restart_can_replan(void);
 
+/*
+ * To be called in ExecutorStart, also in a transaction block.  The query is planned again before it runs.  Returns false if that
+ * is not possible, because it is not the client's own statement.
+ */
+extern bool paxos_restart_outdated(const QueryDesc *query);
+
 /* Is the statement at hand being started over? */
 extern bool paxos_restarting(void);
 

@@ -448,6 +448,18 @@ test_commands(void)
 	if (format_in_use >= PAXOS_VERSION_1_3)
 		torment(bytes, len, command_is_canonical, "ANALYZE");
 
+	c = (PaxosCommand){.kind = PAXOS_COMMAND_MISSED, .as_of = 40};
+	c.u.missed = (PaxosMissedOp){41, 2, (PaxosMissingMember[]){{2, false}, {65535, true}}};
+	bytes = paxos_command_encode(&c, &len);
+	ok(format_in_use < PAXOS_VERSION_1_4
+		   ? refuses(&c)
+		   : paxos_command_decode(bytes, len, &back) && back.as_of == 40 &&
+				 back.u.missed.slot == 41 && back.u.missed.n_members == 2 &&
+				 back.u.missed.members[1].node == 65535 && back.u.missed.members[1].announced,
+	   "from format 6 on, missed DDL and a condition are decoded to what they were");
+	if (format_in_use >= PAXOS_VERSION_1_4)
+		torment(bytes, len, command_is_canonical, "missed DDL");
+
 	c = set_command();
 	bytes = paxos_command_encode(&c, &len);
 	ok(paxos_command_decode(bytes, len, &back) && back.kind == PAXOS_COMMAND_SET &&

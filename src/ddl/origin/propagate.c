@@ -8,17 +8,16 @@
  * waits until they have applied it, for an election timeout at most.  A member answers at once, and again when
  * it has applied the slot.  Only the latest announcement gets that second answer, so the session also repeats its own.
  *
- * Invariant: when DDL has been acknowledged, paxos_ddl_may_be_missing() is true on every node that has
- * not applied it.  Either the node has had the announcement, or it has been out of reach for so long
- * that its state is stale.  Sessions there wait before they parse anything (reads/transparent_read.c).
- * The exception is a node that cannot be reached from the origin, but still hears the leader or has only
- * just lost it.  It can lack acknowledged DDL for half an election timeout without knowing.
+ * Sessions on a member that has had the announcement wait before they parse anything (reads/transparent_read.c).  So do
+ * those on a member whose state is stale, or that the announcement of a working member might not reach.
+ *
+ * That only spares them errors.  If a member has not confirmed the slot, the session says so in the log before the DDL
+ * returns, and that member's statements find out when they read or commit (session/missed_ddl.c).
  *
  * The session does not wait for a member that is disconnected, has been silent for an election timeout,
  * or answers that it is stale.  So a node that is down or stuck does not slow down a migration.
  *
- * State: PaxosShared.ddl_progress, and whether this session has issued DDL.  Losing it is harmless,
- * because a node is stale after a restart.
+ * State: PaxosShared.ddl_progress, and whether this session has issued DDL.
  */
 #include "postgres.h"
 
@@ -33,19 +32,29 @@
 #include "base/idle_node.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/version.h"
+#include "command/command.h"
 #include "ddl/origin/propagate.h"
 #include "reads/staleness.h"
+#include "session/fitness.h"
 #include "session/mailbox.h"
+#include "session/wait.h"
 
 #define PAUSE_MS 10
 
-/* A message is one of these bytes, and a slot in network byte order. */
+/*
+ * A message is one of these bytes, and a slot in network byte order.  From version 6 on, the immediate answer also has the
+ * slot that was announced.
+ */
 #define ANNOUNCEMENT 'D' /* DDL has been chosen at this slot */
 #define ANSWER 'A'       /* the sender has applied this slot */
 #define STALE_ANSWER 'S' /* the same, and its state is stale */
 #define MESSAGE_BYTES (1 + sizeof(uint64))
+#define LONG_MESSAGE_BYTES (MESSAGE_BYTES + sizeof(uint64))
 
-static bool issued = false;
+/* The transaction that has last issued DDL, and whether one that has ended has done so. */
+static LocalTransactionId issued_in = InvalidLocalTransactionId;
+static bool issued_before = false;
 
 static px_usec
 election_timeout_us(void)
@@ -62,6 +71,24 @@ is_stale(void)
 	return fresh_at == 0 || paxos_now_us() > fresh_at + election_timeout_us() / 2;
 }
 
+/* Is a member at work, as the leader sees it, that this node cannot reach? */
+static bool
+lacks_contact(void)
+{
+	bool lacks = false;
+
+	LWLockAcquire(paxos_proposer_lock, LW_SHARED);
+	for (int i = 0; i < paxos_shared->n_peers && !lacks; i++)
+	{
+		const PaxosPeerStatus *peer = &paxos_shared->peers[i];
+
+		lacks = !peer->connected && peer->node != paxos_shared->node_id &&
+				peer->node != paxos_shared->leader && paxos_is_judged_fit(peer->node);
+	}
+	LWLockRelease(paxos_proposer_lock);
+	return lacks;
+}
+
 bool
 paxos_ddl_may_be_missing(void)
 {
@@ -70,18 +97,33 @@ paxos_ddl_may_be_missing(void)
 	LWLockAcquire(paxos_learner_lock, LW_SHARED);
 	announced = paxos_shared->ddl_progress.announced > paxos_shared->applied;
 	LWLockRelease(paxos_learner_lock);
-	return announced || is_stale();
+	return announced || is_stale() || lacks_contact();
 }
 
 /* ---- messages ---- */
 
-static const char *
-encode(char *message, char type, px_slot slot)
+static void
+put_slot(char *to, px_slot slot)
 {
 	uint64 bytes = pg_hton64(slot);
 
+	memcpy(to, &bytes, sizeof(bytes));
+}
+
+static px_slot
+get_slot(const char *from)
+{
+	uint64 bytes;
+
+	memcpy(&bytes, from, sizeof(bytes));
+	return pg_ntoh64(bytes);
+}
+
+static const char *
+encode(char *message, char type, px_slot slot)
+{
 	message[0] = type;
-	memcpy(message + 1, &bytes, sizeof(bytes));
+	put_slot(message + 1, slot);
 	return message;
 }
 
@@ -107,7 +149,7 @@ static void
 answer_announcement(px_node from, px_slot slot)
 {
 	PaxosDdlProgress *progress = &paxos_shared->ddl_progress;
-	char message[MESSAGE_BYTES];
+	char message[LONG_MESSAGE_BYTES];
 	px_slot applied;
 
 	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
@@ -120,9 +162,10 @@ answer_announcement(px_node from, px_slot slot)
 	/* An unused node would apply the log only now and then. */
 	paxos_use_note();
 	paxos_wake_learner();
-	(void) paxos_mailbox_reply(from, PAXOS_MAIL_DDL,
-							   encode(message, is_stale() ? STALE_ANSWER : ANSWER, applied),
-							   MESSAGE_BYTES);
+	put_slot(message + MESSAGE_BYTES, slot);
+	(void) paxos_mailbox_reply(
+		from, PAXOS_MAIL_DDL, encode(message, is_stale() ? STALE_ANSWER : ANSWER, applied),
+		paxos_version_with(from) >= PAXOS_VERSION_1_4 ? LONG_MESSAGE_BYTES : MESSAGE_BYTES);
 }
 
 void
@@ -149,7 +192,7 @@ paxos_ddl_confirm(px_slot applied)
 
 /* The two answers to an announcement take different connections, and can arrive in either order. */
 static void
-note_answer(px_node from, px_slot applied, bool stale)
+note_answer(px_node from, px_slot applied, px_slot announced, bool stale)
 {
 	PaxosDdlProgress *progress = &paxos_shared->ddl_progress;
 	PaxosMemberProgress *entry;
@@ -157,8 +200,10 @@ note_answer(px_node from, px_slot applied, bool stale)
 
 	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
 	entry = progress_of(from);
-	*entry = (PaxosMemberProgress){
-		.node = from, .applied = Max(entry->applied, applied), .stale = stale};
+	*entry = (PaxosMemberProgress){.node = from,
+								   .applied = Max(entry->applied, applied),
+								   .announced = Max(entry->announced, announced),
+								   .stale = stale};
 	waiter = stale || applied >= progress->awaited ? progress->waiter : NULL;
 	LWLockRelease(paxos_learner_lock);
 	if (waiter != NULL)
@@ -168,15 +213,14 @@ note_answer(px_node from, px_slot applied, bool stale)
 static void
 receive(px_node from, const char *data, uint32 len)
 {
-	uint64 bytes;
-
-	if (len != MESSAGE_BYTES)
+	if (len != MESSAGE_BYTES && len != LONG_MESSAGE_BYTES)
 		return;
-	memcpy(&bytes, data + 1, sizeof(bytes));
 	if (data[0] == ANNOUNCEMENT)
-		answer_announcement(from, pg_ntoh64(bytes));
+		answer_announcement(from, get_slot(data + 1));
 	else if (data[0] == ANSWER || data[0] == STALE_ANSWER)
-		note_answer(from, pg_ntoh64(bytes), data[0] == STALE_ANSWER);
+		note_answer(from, get_slot(data + 1),
+					len == LONG_MESSAGE_BYTES ? get_slot(data + MESSAGE_BYTES) : 0,
+					data[0] == STALE_ANSWER);
 }
 
 /* No answer will come, so the member's silence means nothing. */
@@ -285,10 +329,74 @@ paxos_ddl_await_members(px_slot slot, px_usec timeout_us)
 	return unconfirmed_members(slot);
 }
 
+/* ---- members that have missed it ---- */
+
+static char *
+encode_missed(px_slot slot, const List *nodes, Size *len)
+{
+	PaxosMissingMember members[PX_MAX_MEMBERS];
+	PaxosCommand command = {.kind = PAXOS_COMMAND_MISSED,
+							.u.missed = {slot, list_length(nodes), members}};
+
+	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
+	for (int i = 0; i < list_length(nodes); i++)
+	{
+		px_node node = (px_node) list_nth_int(nodes, i);
+
+		members[i] = (PaxosMissingMember){node, progress_of(node)->announced >= slot};
+	}
+	LWLockRelease(paxos_learner_lock);
+	return paxos_command_encode(&command, len);
+}
+
+/* The statement is over, so it can no longer be canceled, and only the end of the connection can take back its success. */
+static void
+record_missed(px_slot slot, const List *nodes)
+{
+	static const pg_uuid_t no_request_id = {{0}};
+	MemoryContext caller = CurrentMemoryContext;
+	px_slot decided_at;
+	Size len;
+	char *bytes = encode_missed(slot, nodes, &len);
+
+	QueryCancelPending = false;
+	PG_TRY();
+	{
+		pfree(paxos_submit_definition(bytes, len, &no_request_id, &len, &decided_at));
+	}
+	PG_CATCH();
+	{
+		MemoryContextSwitchTo(caller);
+		FlushErrorState();
+		ereport(
+			FATAL,
+			(errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
+			 errmsg("outcome of the statement is unknown on other nodes"),
+			 errdetail(
+				 "Some members have not confirmed the DDL, and that could not be recorded in the log."),
+			 errhint("Check on another node whether the statement has taken effect.")));
+	}
+	PG_END_TRY();
+	pfree(bytes);
+}
+
+/* ---- before the client is answered ---- */
+
+static void
+note_transaction_end(void)
+{
+	if (!LocalTransactionIdIsValid(issued_in) || issued_in == PaxosMyTransaction())
+		return;
+	issued_before = true;
+	issued_in = InvalidLocalTransactionId;
+}
+
 void
 paxos_ddl_note_issued(void)
 {
-	issued = issued || paxos_transparent_reads;
+	note_transaction_end();
+	if (paxos_transparent_reads)
+		issued_in = PaxosMyTransaction();
 }
 
 /*
@@ -298,11 +406,18 @@ paxos_ddl_note_issued(void)
 void
 paxos_ddl_propagate(void)
 {
-	if (!issued)
+	px_slot slot;
+	List *unconfirmed;
+
+	note_transaction_end();
+	if (!issued_before)
 		return;
-	issued = IsTransactionOrTransactionBlock();
-	if (!issued)
-		list_free(paxos_ddl_await_members(paxos_acceptor_look().chosen, election_timeout_us()));
+	issued_before = false;
+	slot = paxos_acceptor_look().chosen;
+	unconfirmed = paxos_ddl_await_members(slot, election_timeout_us());
+	if (unconfirmed != NIL && paxos_version_in_use() >= PAXOS_VERSION_1_4)
+		record_missed(slot, unconfirmed);
+	list_free(unconfirmed);
 }
 
 void

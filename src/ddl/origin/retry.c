@@ -171,6 +171,19 @@ is_read_by_all(const PaxosDdlOp *op)
 	}
 }
 
+/* A node that was unavailable has tried the statement without waiting.  Returns false if it has lacked other DDL. */
+static bool
+catch_up(void)
+{
+	px_slot defined = paxos_queue_defined();
+
+	if (!paxos_transparent_reads || attempt.done || !paxos_ddl_may_be_missing())
+		return true;
+	paxos_refuse_if_stuck();
+	(void) paxos_wait_up_to_date();
+	return paxos_queue_defined() == defined;
+}
+
 /* Returns false if other DDL has been applied meanwhile, or a privilege lost: the statement must be tried again. */
 static bool
 lock_tables(const PaxosDdlOp *op, bool *locked)
@@ -363,7 +376,7 @@ paxos_ddl_submit(PaxosDdlOp *op)
 		 may_call_users_function(op) || !role_suffices || attempt.runs_code ||
 		 paxos_code_in_statement(op) || paxos_loadable_needs_transaction(op)))
 		paxos_ddl_continue_as_transaction();
-	if (!lock_tables(op, &locked))
+	if (!catch_up() || !lock_tables(op, &locked))
 		return false;
 	if (!attempt.done && (paxos_casts_have_changed(op) ||
 						  (paxos_ddl_in_transaction && paxos_overloads_have_changed(op))))

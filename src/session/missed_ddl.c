@@ -1,0 +1,200 @@
+/*
+ * missed_ddl.c
+ *	  Whether a statement was planned without DDL that had already returned (protocol.md § 9.4).
+ *
+ * Before DDL returns, every other member has confirmed that it has applied it, or the log says that the member has *missed*
+ * it.  So a session remembers how far its node had applied the log when a statement was planned.  Once the node has applied
+ * all that was acknowledged before the statement began, it knows what it has missed, and the two slots are compared.  DDL
+ * that the node has not missed was concurrent with the statement, and outdates nothing.
+ *
+ * A read has waited for the log anyway.  A write does not wait: its command has the condition that the node has missed
+ * nothing since it was sent.  If that fails, the node has caught up by the time it has the result.
+ *
+ * A member that lags has usually received the announcement of the DDL.  From then on its statements wait, so only those that
+ * found no such announcement can be outdated by the time they commit.  A long transaction thus survives an index build that
+ * takes longer on its node than on the origin.
+ *
+ * State: two slots in this process.  What the node has missed is in PaxosShared.ddl_progress.  A crash loses that, together with
+ * applied slots that the node has confirmed.  So all DDL counts as missed until a session has found the node up to date.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "miscadmin.h"
+#include "utils/acl.h"
+#include "utils/inval.h"
+
+#include "base/compat.h"
+#include "base/error.h"
+#include "base/shmem.h"
+#include "session/doomed.h"
+#include "session/missed_ddl.h"
+#include "session/wait.h"
+
+#define NO_PLAN PG_UINT64_MAX
+
+/* What had been applied when the statement at hand was planned, and the transaction's first unconfirmed write. */
+static px_slot planned_at = NO_PLAN;
+static px_slot written_at = NO_PLAN;
+
+/* As of the last confirmation. */
+static Oid confirmed_role = InvalidOid;
+static px_slot confirmed_missed = 0;
+
+typedef struct Progress
+{
+	px_slot applied;
+	px_slot announced;
+	PaxosMissedDdl missed;
+} Progress;
+
+static Progress
+look(void)
+{
+	Progress progress;
+
+	LWLockAcquire(paxos_learner_lock, LW_SHARED);
+	progress = (Progress){paxos_shared->applied, paxos_shared->ddl_progress.announced,
+						  paxos_shared->ddl_progress.missed};
+	LWLockRelease(paxos_learner_lock);
+	return progress;
+}
+
+void
+paxos_missed_record(px_slot slot, bool announced)
+{
+	PaxosMissedDdl *missed = &paxos_shared->ddl_progress.missed;
+
+	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
+	missed->any = Max(missed->any, slot);
+	if (!announced)
+		missed->unannounced = Max(missed->unannounced, slot);
+	LWLockRelease(paxos_learner_lock);
+}
+
+void
+paxos_missed_node_is_current(void)
+{
+	PaxosMissedDdl *missed = &paxos_shared->ddl_progress.missed;
+
+	if (*(volatile bool *) &missed->is_known)
+		return;
+	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
+	if (!missed->is_known)
+		missed->any = Max(missed->any, Min(paxos_queue_defined(), paxos_shared->applied));
+	missed->is_known = true;
+	LWLockRelease(paxos_learner_lock);
+}
+
+/* ---- the statement at hand ---- */
+
+/* Within a transaction, PostgreSQL does not look for changes of the catalogs if it has all the locks of a cached plan. */
+static void
+plan_from(px_slot applied)
+{
+	planned_at = applied;
+	if (IsTransactionState())
+		AcceptInvalidationMessages();
+}
+
+void
+paxos_plan_begin_anew(void)
+{
+	plan_from(paxos_applied_here());
+}
+
+void
+paxos_plan_begin(void)
+{
+	if (planned_at == NO_PLAN)
+		paxos_plan_begin_anew();
+}
+
+void
+paxos_plan_forget(void)
+{
+	planned_at = NO_PLAN;
+}
+
+/* SET ROLE does not wait for the log. */
+static bool
+role_is_in_doubt(const Progress *progress)
+{
+	return progress->missed.any != confirmed_missed && OidIsValid(GetCurrentRoleId()) &&
+		   GetCurrentRoleId() != confirmed_role;
+}
+
+bool
+paxos_plan_is_in_doubt(px_slot *as_of)
+{
+	Progress progress = look();
+
+	*as_of = progress.applied;
+	return !progress.missed.is_known || Max(progress.announced, progress.missed.any) > planned_at ||
+		   role_is_in_doubt(&progress);
+}
+
+static void
+confirm_role(const Progress *progress)
+{
+	Oid role = GetCurrentRoleId();
+
+	if (role_is_in_doubt(progress) && !PaxosCanBecome(GetSessionUserId(), role))
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("permission denied to set role \"%s\"", GetUserNameFromId(role, false)),
+				 errdetail("This node was not up to date when the role was set."),
+				 errhint("Use RESET ROLE.")));
+	confirmed_role = role;
+	confirmed_missed = progress->missed.any;
+}
+
+bool
+paxos_plan_confirm(bool after_any_ddl)
+{
+	Progress progress;
+	bool outdated;
+
+	paxos_missed_node_is_current();
+	progress = look();
+	outdated = progress.missed.any > planned_at ||
+			   (after_any_ddl && Min(paxos_queue_defined(), progress.applied) > planned_at);
+	if (progress.missed.unannounced <= written_at)
+		written_at = NO_PLAN;
+	plan_from(progress.applied);
+	confirm_role(&progress);
+	return !outdated;
+}
+
+/* ---- the transaction ---- */
+
+void
+paxos_plan_writes(void)
+{
+	written_at = Min(written_at, planned_at);
+}
+
+bool
+paxos_writes_are_outdated(void)
+{
+	return written_at != NO_PLAN && look().missed.unannounced > written_at;
+}
+
+px_slot
+paxos_writes_as_of(void)
+{
+	Progress progress;
+
+	if (written_at == NO_PLAN)
+		return 0;
+	progress = look();
+	if (progress.missed.unannounced > written_at)
+		ereport(ERROR, paxos_err_missed_ddl());
+	return progress.applied;
+}
+
+void
+paxos_writes_forget(void)
+{
+	written_at = NO_PLAN;
+}
