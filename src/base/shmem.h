@@ -20,6 +20,7 @@
 
 #include "base/failure_state.h"
 #include "core/px_memory.h"
+#include "core/px_missed.h"
 #include "core/px_proposer.h"
 
 #define PAXOS_ERROR_TEXT 256
@@ -207,17 +208,9 @@ typedef struct PaxosMemberProgress
 	px_usec asked_at; /* of a question that has no answer yet, or 0 */
 } PaxosMemberProgress;
 
-/* The highest slots of DDL that may have returned before this node had applied it (session/missed_ddl.c). */
-typedef struct PaxosMissedDdl
-{
-	px_slot any;
-	px_slot unannounced;
-	bool is_known; /* 'any' covers the time before the server's start */
-} PaxosMissedDdl;
-
 typedef struct PaxosDdlProgress
 {
-	PaxosMissedDdl missed;
+	px_missed missed;
 	px_slot announced; /* the highest slot that has been announced to this node */
 	px_node announcer; /* is to be told when that slot has been applied, or 0 */
 	px_slot awaited;   /* the slot of the session that has last announced one, and its latch */

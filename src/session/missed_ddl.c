@@ -14,8 +14,7 @@
  * found no such announcement can be outdated by the time they commit.  A long transaction thus survives an index build that
  * takes longer on its node than on the origin.
  *
- * State: two slots in this process.  What the node has missed is in PaxosShared.ddl_progress.  A crash loses that, together with
- * applied slots that the node has confirmed.  So all DDL counts as missed until a session has found the node up to date.
+ * State: two slots in this process.  What the node has missed is in PaxosShared.ddl_progress.
  */
 #include "postgres.h"
 
@@ -45,7 +44,7 @@ typedef struct Progress
 {
 	px_slot applied;
 	px_slot announced;
-	PaxosMissedDdl missed;
+	px_missed missed;
 } Progress;
 
 static Progress
@@ -63,26 +62,20 @@ look(void)
 void
 paxos_missed_record(px_slot slot, bool announced)
 {
-	PaxosMissedDdl *missed = &paxos_shared->ddl_progress.missed;
-
 	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
-	missed->any = Max(missed->any, slot);
-	if (!announced)
-		missed->unannounced = Max(missed->unannounced, slot);
+	px_missed_record(&paxos_shared->ddl_progress.missed, slot, announced);
 	LWLockRelease(paxos_learner_lock);
 }
 
 void
 paxos_missed_node_is_current(void)
 {
-	PaxosMissedDdl *missed = &paxos_shared->ddl_progress.missed;
+	px_missed *missed = &paxos_shared->ddl_progress.missed;
 
 	if (*(volatile bool *) &missed->is_known)
 		return;
 	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
-	if (!missed->is_known)
-		missed->any = Max(missed->any, Min(paxos_queue_defined(), paxos_shared->applied));
-	missed->is_known = true;
+	px_missed_caught_up(missed, Min(paxos_queue_defined(), paxos_shared->applied));
 	LWLockRelease(paxos_learner_lock);
 }
 
@@ -130,7 +123,7 @@ paxos_plan_is_in_doubt(px_slot *as_of)
 	Progress progress = look();
 
 	*as_of = progress.applied;
-	return !progress.missed.is_known || Max(progress.announced, progress.missed.any) > planned_at ||
+	return px_missed_doubts(&progress.missed, progress.announced, planned_at) ||
 		   role_is_in_doubt(&progress);
 }
 
@@ -157,9 +150,9 @@ paxos_plan_confirm(bool after_any_ddl)
 
 	paxos_missed_node_is_current();
 	progress = look();
-	outdated = progress.missed.any > planned_at ||
+	outdated = px_missed_outdates_plan(&progress.missed, planned_at) ||
 			   (after_any_ddl && Min(paxos_queue_defined(), progress.applied) > planned_at);
-	if (progress.missed.unannounced <= written_at)
+	if (!px_missed_outdates_write(&progress.missed, written_at))
 		written_at = NO_PLAN;
 	plan_from(progress.applied);
 	confirm_role(&progress);
@@ -177,7 +170,9 @@ paxos_plan_writes(void)
 bool
 paxos_writes_are_outdated(void)
 {
-	return written_at != NO_PLAN && look().missed.unannounced > written_at;
+	Progress progress = look();
+
+	return px_missed_outdates_write(&progress.missed, written_at);
 }
 
 px_slot
@@ -188,7 +183,7 @@ paxos_writes_as_of(void)
 	if (written_at == NO_PLAN)
 		return 0;
 	progress = look();
-	if (progress.missed.unannounced > written_at)
+	if (px_missed_outdates_write(&progress.missed, written_at))
 		ereport(ERROR, paxos_err_missed_ddl());
 	return progress.applied;
 }

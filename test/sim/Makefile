@@ -20,7 +20,7 @@ SEEDS ?= 1..12000
 SAN_SEEDS ?= 1..400
 JOBS ?= 2
 
-all: sim sessions failures sequences locks availability workers
+all: sim sessions failures sequences locks availability workers missed_ddl
 
 sim: $(SRC) $(HDR) Makefile
 	$(CC) $(SIM_CFLAGS) -o $@ $(SRC)
@@ -87,7 +87,16 @@ workers: $(WORKERS) $(HDR) Makefile
 workers-san: $(WORKERS) $(HDR) Makefile
 	$(CC) $(SIM_CFLAGS) $(SAN) -o $@ $(WORKERS)
 
-check: sim sessions failures sequences locks availability workers check-1.2
+# The freshness of definitions, in another.
+MISSED_DDL = missed_ddl.c $(CORE)/px_table.c $(CORE)/px_window.c
+
+missed_ddl: $(MISSED_DDL) $(HDR) Makefile
+	$(CC) $(SIM_CFLAGS) -o $@ $(MISSED_DDL)
+
+missed_ddl-san: $(MISSED_DDL) $(HDR) Makefile
+	$(CC) $(SIM_CFLAGS) $(SAN) -o $@ $(MISSED_DDL)
+
+check: sim sessions failures sequences locks availability workers missed_ddl check-1.2
 	./sim --file seeds.txt --seeds $(SEEDS) --jobs $(JOBS) --coverage
 	./sessions 1 300
 	./failures 1 10000
@@ -95,12 +104,14 @@ check: sim sessions failures sequences locks availability workers check-1.2
 	./locks 1 3000
 	./availability 1 1200
 	./workers 1 10000
+	./missed_ddl 1 10000
+	./missed_ddl --unrecorded 1 20 | grep -q 'with an outdated plan'
 
 # New seeds, as many processes as there are processors.
 soak: sim
 	./sim --file seeds.txt --seeds $(SEEDS) --jobs $$(getconf _NPROCESSORS_ONLN) --progress
 
-check-san: sim-san sessions-san failures-san sequences-san locks-san availability-san workers-san
+check-san: sim-san sessions-san failures-san sequences-san locks-san availability-san workers-san missed_ddl-san
 	./sim-san --file seeds.txt --seeds $(SAN_SEEDS) --jobs $(JOBS)
 	./sessions-san 1 10
 	./failures-san 1 1000
@@ -108,9 +119,10 @@ check-san: sim-san sessions-san failures-san sequences-san locks-san availabilit
 	./locks-san 1 200
 	./availability-san 1 48
 	./workers-san 1 1000
+	./missed_ddl-san 1 1000
 
 clean:
 	rm -f sim sim-san sessions sessions-san failures failures-san sequences sequences-san locks locks-san workers workers-san \
-		availability availability-san
+		availability availability-san missed_ddl missed_ddl-san
 
 .PHONY: all check check-1.2 soak check-san clean

@@ -5,7 +5,10 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $cluster = PaxosCluster->new(relay => 1, conf => "paxos.election_timeout = '3s'");
+# Without cluster-wide locks the leader grades nobody, so a node cannot tell that an unreachable member is at work.
+my $cluster = PaxosCluster->new(
+	relay => 1,
+	conf => "paxos.election_timeout = '3s'\npaxos.connect_timeout = '1s'\npaxos.row_locks = local\npaxos.table_locks = local");
 my $leader = $cluster->await_leader;
 $cluster->await_followers;
 my ($origin, $late) = grep { $_ != $leader } $cluster->nodes;
@@ -19,16 +22,19 @@ CREATE FUNCTION called() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN 0; END';
 CREATE TABLE post (id int PRIMARY KEY, n int DEFAULT 0);
 CREATE TABLE keyless (id int, n int DEFAULT inlined());
 CREATE TABLE salary (id int PRIMARY KEY, amount int);
+CREATE TABLE page (id int PRIMARY KEY, n int DEFAULT 0);
 CREATE TABLE note (id int PRIMARY KEY);
 INSERT INTO salary VALUES (1, 0);
 INSERT INTO note VALUES (1);
 ALTER TABLE note ENABLE ROW LEVEL SECURITY;
 CREATE POLICY for_staff ON note TO staff USING (true);
-GRANT SELECT ON note TO clerk;
-GRANT SELECT ON salary TO auditors;
+GRANT SELECT ON note, salary TO clerk;
+GRANT INSERT ON post TO clerk;
+GRANT CREATE ON SCHEMA public TO clerk;
+GRANT SELECT ON keyless TO auditors;
+GRANT staff, auditors TO clerk;
 END
-my ($admin, $user, $clerk) = ($origin->session, $late->session, $late->session(user => 'clerk'));
-my $watcher = $late->session;
+my ($admin, $user, $watcher) = ($origin->session, $late->session, $late->session);
 my $version = 0;
 
 sub replace_functions
@@ -46,77 +52,78 @@ is($user->query('COMMIT; SELECT n FROM post WHERE id = -1'), 0, 'a transaction o
 is($origin->sql(q{SELECT count(*) FROM paxos.log WHERE description LIKE '%missed%'}), 0, 'which costs no further log entry');
 
 $user->query('BEGIN; INSERT INTO post VALUES (-2, inlined())');
-$late->held_back(sub { $admin->query(replace_functions()) });
+$admin->query('BEGIN; ' . replace_functions());
+$late->held_back(sub { $admin->query('COMMIT') });
 $late->sql('SELECT paxos_barrier()');
 is($user->query('COMMIT; SELECT n FROM post WHERE id = -2'), 1, 'and DDL that its node has heard of, but applied late');
 
 # ---- DDL that the node has missed ----
 
-# From the second statement on, the origin does not wait for the silent node.
+# The origin does not wait for a node that is disconnected.
 $cluster->cut([ $origin->id ], [ $late->id ]);
-$admin->query(replace_functions());
-$origin->poll_sql(q{SELECT count(*) > 0 FROM paxos.log WHERE description LIKE '%missed%'});
+$origin->poll_sql('SELECT NOT connected FROM paxos.members WHERE node_id = ' . $late->id);
 
-# The answer to a statement that begins when the DDL has returned, and is planned before the node applies it.
+# Each case is a name, a statement, a pattern for its answer, and perhaps an earlier statement.  The statements begin when
+# the DDL has returned, and are planned before the node applies it.
 sub after_ddl
 {
-	my ($ddl, $session, $sql) = @_;
-	my $waits = "SELECT count(*) FROM pg_stat_activity WHERE pid = $session->{pid} AND wait_event_type = 'Extension'";
+	my ($ddl, $role, @cases) = @_;
+	my @sessions = map { $late->session(user => $role) } @cases;
+	$sessions[$_]->query($cases[$_][3] // '') for 0 .. $#cases;
+	is($admin->query("BEGIN; $ddl"), '', 'the DDL is accepted');
 	$watcher->query('SET paxos.read_consistency = local; SELECT paxos_barrier()');
 	$late->held_back(sub {
-		my $said = $admin->query("BEGIN; SET LOCAL paxos.table_locks = local; $ddl; COMMIT");
-		BAIL_OUT("$ddl: $said") if $said ne '';
-		$session->ask($sql);
-		PaxosCluster::poll('the statement waits', sub { $session->answered || $watcher->query($waits) eq '1' });
+		is($admin->query('COMMIT'), '', 'and returns');
+		$sessions[$_]->ask($cases[$_][1]) for 0 .. $#cases;
+		for my $s (@sessions)
+		{
+			my $waits = "SELECT wait_event_type FROM pg_stat_activity WHERE pid = $s->{pid}";
+			PaxosCluster::poll('the statement waits', sub { $s->answered || $watcher->query($waits) =~ /Extension|Lock/ });
+		}
 	});
-	return $session->answer;
+	like($sessions[$_]->answer, $cases[$_][2], $cases[$_][0]) for 0 .. $#cases;
+	return;
 }
 
-$user->query('PREPARE get AS SELECT inlined() FROM salary; PREPARE put AS INSERT INTO post VALUES ($1, inlined()) RETURNING n');
-for my $case (
-	[ 'a query', 'SELECT inlined() FROM salary' ],
-	[ 'a prepared query', 'EXECUTE get', 'EXECUTE get' ],
-	[ 'the second statement of a query string', 'SET work_mem = 5000 \; SELECT inlined() FROM salary' ],
-	[ 'a query in a transaction block', 'SELECT inlined() FROM salary; COMMIT', 'BEGIN' ],
-	[ 'a query without a table', 'SELECT called()' ],
-	[ 'a row lock', 'SELECT inlined() FROM salary WHERE id = 1 FOR UPDATE; COMMIT', 'BEGIN' ],
-	[ 'the fast path', 'INSERT INTO post VALUES (1, inlined()) RETURNING n' ],
-	[ 'the fast path, prepared', 'EXECUTE put(3)', 'EXECUTE put(2)' ],
-	[ 'a write set', 'INSERT INTO keyless (id) VALUES (1) RETURNING n' ],
-	[ 'a write of a session with local reads', 'INSERT INTO post VALUES (4, inlined()) RETURNING n; RESET ALL', 'SET paxos.read_consistency = local' ],
-	[ 'a DO block', 'DO $$ BEGIN INSERT INTO post VALUES (5, inlined()); END $$; SELECT n FROM post WHERE id = 5' ])
-{
-	my ($name, $sql, $before) = @$case;
-	$user->query($before) if $before;
-	is(after_ddl(replace_functions(), $user, $sql), $version, "$name has the new function");
-}
+my $ddl = replace_functions() . '; ALTER TABLE page ALTER n SET DEFAULT ' . $version;
+my $new = qr/\A$version\z/;
+my $new_or_none = qr/\A(ERROR:  57P03.*|$version)\z/s;
+after_ddl(
+	$ddl, 'postgres',
+	[ 'a query has the new function', 'SELECT inlined() FROM salary', $new ],
+	[ 'a prepared query', 'EXECUTE get', $new, 'PREPARE get AS SELECT inlined() FROM salary; EXECUTE get' ],
+	[ 'the second statement of a query string', 'SET work_mem = 5000 \; SELECT inlined() FROM salary', $new ],
+	[ 'a query in a transaction block', 'SELECT inlined() FROM salary', $new, 'BEGIN' ],
+	[ 'a query without a table', 'SELECT called()', $new ],
+	[ 'a cursor', 'BEGIN \; DECLARE c CURSOR FOR SELECT inlined() FROM salary \; FETCH c', $new_or_none ],
+	[ 'the fast path', 'INSERT INTO post VALUES (1, inlined()) RETURNING n', $new ],
+	[ 'the fast path has the new default', 'INSERT INTO page VALUES (1) RETURNING n', $new ],
+	[ 'prepared', 'EXECUTE put(3)', $new, 'PREPARE put AS INSERT INTO post VALUES ($1, inlined()) RETURNING n; EXECUTE put(2)' ],
+	[ 'with local reads', 'INSERT INTO post VALUES (4, inlined()) RETURNING n', $new, 'SET paxos.read_consistency = local' ],
+	[ 'a write set', 'INSERT INTO keyless VALUES (1) RETURNING n', $new ],
+	[ 'a DO block', 'DO $$ BEGIN INSERT INTO post VALUES (5, inlined()); END $$; SELECT n FROM post WHERE id = 5', $new ],
+	[ 'a transaction block', 'INSERT INTO keyless VALUES (2) \; COMMIT \; SELECT n FROM keyless WHERE id = 2', $new_or_none, 'BEGIN' ],
+	[ 'COPY', q{COPY keyless (id) FROM PROGRAM 'echo 3' \; COMMIT \; SELECT n FROM keyless WHERE id = 3}, $new_or_none, 'BEGIN' ]);
+is($origin->sql("SELECT count(*) FROM keyless WHERE n <> $version"), 0, 'no outdated row is stored');
+isnt($origin->sql(q{SELECT count(*) FROM paxos.log WHERE description LIKE '%missed%'}), 0, 'the log says that DDL was missed');
 
-is(after_ddl('ALTER TABLE post ALTER n SET DEFAULT 7', $user, 'INSERT INTO post (id) VALUES (6) RETURNING n'), 7, 'the new default');
+after_ddl(
+	'REVOKE ALL ON salary, post FROM clerk; GRANT UPDATE ON page TO clerk; REVOKE CREATE ON SCHEMA public FROM clerk;'
+	  . 'REVOKE staff, auditors FROM clerk',
+	'clerk',
+	[ 'a query has lost its privilege', 'SELECT amount FROM salary', qr/42501/ ],
+	[ 'COPY', 'COPY salary TO STDOUT', qr/42501/ ],
+	[ 'the fast path', 'INSERT INTO post VALUES (7)', qr/42501/ ],
+	[ 'DDL', 'CREATE TABLE own ()', qr/42501/ ],
+	[ 'a new privilege is shown', q{SELECT has_table_privilege('page', 'UPDATE')}, qr/\At\z/ ],
+	[ 'a policy follows the membership of roles', 'SELECT count(*) FROM note', qr/\A0\z/ ],
+	[ 'and so does SET ROLE', 'SET ROLE auditors; SELECT FROM keyless', qr/42501/ ]);
+is($origin->sql('SELECT count(*) FROM post WHERE id = 7'), 0, 'the fast path has stored nothing');
 
-for my $write ('INSERT INTO keyless (id) VALUES (2)', q{COPY keyless (id) FROM PROGRAM 'echo 2'})
-{
-	$user->query('BEGIN');
-	after_ddl(replace_functions(), $user, $write);
-	like($user->end . $user->query("SELECT count(*) FROM keyless WHERE id = 2 AND n <> $version"),
-		qr/\A(ERROR:  57P03.*)?0\z/s, "a transaction does not commit an outdated row: $write");
-	$user->query('DELETE FROM keyless');
-}
-
-for my $read ('SELECT amount FROM salary', 'COPY salary TO STDOUT')
-{
-	$admin->query('GRANT SELECT ON salary TO clerk');
-	like(after_ddl('REVOKE SELECT ON salary FROM clerk', $clerk, $read), qr/42501/, "a privilege is gone: $read");
-}
-$admin->query('GRANT INSERT ON post TO clerk');
-like(after_ddl('REVOKE INSERT ON post FROM clerk', $clerk, 'INSERT INTO post VALUES (7)'), qr/42501/, 'and for the fast path');
-is($origin->sql('SELECT count(*) FROM post WHERE id = 7'), 0, 'which has stored nothing');
-$admin->query('GRANT CREATE ON SCHEMA public TO clerk');
-like(after_ddl('REVOKE CREATE ON SCHEMA public FROM clerk', $clerk, 'CREATE TABLE own ()'), qr/42501/, 'and for DDL');
-is(after_ddl('GRANT UPDATE ON post TO clerk', $clerk, q{SELECT has_table_privilege('post', 'UPDATE')}), 't', 'a new privilege is shown');
-
-$admin->query('GRANT staff, auditors TO clerk');
-is(after_ddl('REVOKE staff FROM clerk', $clerk, 'SELECT count(*) FROM note'), 0, 'a policy follows the membership of roles');
-like(after_ddl('REVOKE auditors FROM clerk', $clerk, 'SET ROLE auditors; SELECT amount FROM salary'), qr/42501/, 'and so does SET ROLE');
+# Once the leader grades the members, the node waits before it looks up a name.
+$user->query('SET paxos.row_locks = cluster; UPDATE salary SET amount = 1');
+$late->poll_sql('SELECT NOT connected FROM paxos.members WHERE node_id = ' . $origin->id);
+after_ddl('CREATE TABLE novel AS SELECT 1', 'postgres', [ 'a new table is found', 'TABLE novel', qr/\A1\z/ ]);
 
 $cluster->heal;
 $cluster->await_equal;

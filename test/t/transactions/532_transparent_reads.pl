@@ -150,8 +150,12 @@ is(waits_of("$read \\; $read"), 1, 'one for all statements of a message');
 is(waits_of("$read; $read"), 2, 'one for each message');
 is(waits_of("BEGIN ISOLATION LEVEL REPEATABLE READ; $read; $read; COMMIT"), 1, 'one for a transaction that has one snapshot');
 is(waits_of('BEGIN; UPDATE account SET balance = balance + 1 WHERE id = 1; SELECT balance FROM account WHERE id = 1; '
-		  . 'SELECT FROM t WHERE id = 1 FOR UPDATE; INSERT INTO child VALUES (4, 1); COMMIT'),
+		  . 'INSERT INTO child VALUES (4, 1); COMMIT'),
 	0, 'none for rows that are locked by their key');
+
+# A node can keep a lock for a moment after the others have taken it over.
+is(waits_of("BEGIN; $_; COMMIT"), 1, "one if it is shown before: $_")
+  for 'SELECT FROM t WHERE id = 1 FOR UPDATE', 'UPDATE account SET balance = balance WHERE id = 1 RETURNING id';
 
 # ---- TLS decrypts a record of 16 kB at once, and PostgreSQL reads 8 kB of it ----
 my $data = $follower->datadir;
