@@ -108,6 +108,13 @@ static struct
 static bool unrecorded = false;
 static uint64_t seen[N_SITUATIONS];
 
+void
+px_assert_failed(const char *fact, const char *file, int line)
+{
+	printf("%s:%d: assertion failed: %s\n", file, line, fact);
+	exit(1);
+}
+
 static int
 below(int n)
 {
