@@ -299,8 +299,9 @@ wait_for(const PaxosWaited *want)
 	if (want->fence != 0)
 		slot = Max(slot, paxos_fence_wait());
 
-	/* The privileges must not be older than the rows. */
-	AcceptInvalidationMessages();
+	/* The privileges must not be older than the rows.  Otherwise reads/definitions.c sees to that. */
+	if (!paxos_reads_are_transparent())
+		AcceptInvalidationMessages();
 	return slot;
 }
 

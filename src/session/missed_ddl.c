@@ -26,6 +26,7 @@
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/shmem.h"
+#include "session/cells.h"
 #include "session/doomed.h"
 #include "session/missed_ddl.h"
 #include "session/wait.h"
@@ -93,7 +94,7 @@ plan_from(px_slot applied)
 void
 paxos_plan_begin_anew(void)
 {
-	plan_from(paxos_applied_here());
+	plan_from(pg_atomic_read_u64(&paxos_queue->applied));
 }
 
 void

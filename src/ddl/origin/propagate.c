@@ -71,22 +71,19 @@ is_stale(void)
 	return fresh_at == 0 || paxos_now_us() > fresh_at + election_timeout_us() / 2;
 }
 
-/* Is a member at work, as the leader sees it, that this node cannot reach? */
+/* Is a member at work, as the leader sees it, that this node cannot reach?  Only a hint, so it takes no lock. */
 static bool
 lacks_contact(void)
 {
-	bool lacks = false;
-
-	LWLockAcquire(paxos_proposer_lock, LW_SHARED);
-	for (int i = 0; i < paxos_shared->n_peers && !lacks; i++)
+	for (int i = 0; i < paxos_shared->n_peers; i++)
 	{
 		const PaxosPeerStatus *peer = &paxos_shared->peers[i];
 
-		lacks = !peer->connected && peer->node != paxos_shared->node_id &&
-				peer->node != paxos_shared->leader && paxos_is_judged_fit(peer->node);
+		if (!peer->connected && peer->node != paxos_shared->node_id &&
+			peer->node != paxos_shared->leader && paxos_is_judged_fit(peer->node))
+			return true;
 	}
-	LWLockRelease(paxos_proposer_lock);
-	return lacks;
+	return false;
 }
 
 bool
