@@ -2,9 +2,12 @@
  * delegate.c
  *	  A worker that is connected to a cluster's database acts for a session of another database.
  *
- * A backend can reach neither the tables nor the log of another database.  So it starts a worker, which takes its roles and the
- * settings that give a statement its meaning, and executes that as a session of the replicated database would.  As in a
+ * A backend can reach neither the tables nor the log of another database.  So it starts a worker, which takes the roles and the
+ * settings that give each statement its meaning, and executes them as a session of the replicated database would.  As in a
  * parallel query, the worker's messages come back through a queue.  No login is involved.
+ *
+ * The text of a statement can contain a password, and only the session knows what it may log.  So the worker shows the text to
+ * nobody but the parser.
  *
  * A cancellation is passed on to the worker, whose answer tells whether it came in time.  If the worker ends without an answer,
  * the outcome is unknown.
@@ -15,10 +18,13 @@
 
 #include <signal.h>
 
+#include "access/htup_details.h"
 #include "access/xact.h"
+#include "catalog/pg_authid.h"
 #include "libpq/pqformat.h"
 #include "libpq/pqmq.h"
 #include "miscadmin.h"
+#include "nodes/makefuncs.h"
 #include "postmaster/bgworker.h"
 #include "storage/dsm.h"
 #include "storage/proc.h"
@@ -27,16 +33,25 @@
 #include "tcop/utility.h"
 #include "utils/guc.h"
 #include "utils/snapmgr.h"
+#include "utils/syscache.h"
+#include "utils/timestamp.h"
+#include "utils/varlena.h"
 
 #include "base/clusters.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/settings.h"
 #include "base/sleep.h"
+#include "ddl/origin/propagate.h"
 #include "replicated/database.h"
 #include "roles/delegate.h"
 #include "roles/origin.h"
+#include "writeset/capture.h"
 
 #define QUEUE_BYTES 16384
+
+/* Nobody announces that a worker has become free, and parallel queries compete for it. */
+#define RETRY_MS 5
 
 /* The type of the worker's last message, which has a PaxosDelegated.  The others are those of errors and notices. */
 #define ANSWER 'X'
@@ -60,10 +75,10 @@ static const char *const settings[] = {"backslash_quote",
 typedef struct Request
 {
 	int cluster;
-	Oid session_user;
-	Oid role; /* of SET ROLE, or invalid */
+	PaxosDelegateTask task;
+	int n_statements;
 
-	/* The statement, or an empty string; then the value of each setting. */
+	/* For each statement: the OID and name of three users, each setting, its text, and the value for FROM CURRENT. */
 	char texts[FLEXIBLE_ARRAY_MEMBER];
 } Request;
 
@@ -75,38 +90,125 @@ request_in(dsm_segment *segment)
 	return (Request *) ((char *) dsm_segment_address(segment) + QUEUE_BYTES);
 }
 
+/* The clause SET ... FROM CURRENT of the statement, or NULL. */
+static VariableSetStmt *
+from_current(const Node *stmt)
+{
+	VariableSetStmt *set = IsA(stmt, AlterRoleSetStmt) ? ((const AlterRoleSetStmt *) stmt)->setstmt
+						   : IsA(stmt, AlterDatabaseSetStmt)
+							   ? ((const AlterDatabaseSetStmt *) stmt)->setstmt
+							   : NULL;
+
+	return set != NULL && set->kind == VAR_SET_CURRENT ? set : NULL;
+}
+
 /* ---- the worker ---- */
 
-static void
-become_session(const Request *request)
+static const char *
+next_text(const char **texts)
 {
-	const char *value = request->texts;
+	const char *text = *texts;
 
-	for (int i = 0; i < lengthof(settings); i++)
+	*texts += strlen(text) + 1;
+	return text;
+}
+
+/* A role that an earlier statement has created has another OID here.  Otherwise a name could mean another role by now. */
+static Oid
+next_user(const char **texts)
+{
+	Oid user = atooid(next_text(texts));
+	const char *name = next_text(texts);
+	HeapTuple row;
+
+	if (!OidIsValid(user) || SearchSysCacheExists1(AUTHOID, ObjectIdGetDatum(user)))
+		return user;
+	row = SearchSysCacheCopy1(AUTHNAME, CStringGetDatum(name));
+	if (row == NULL || !TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(row->t_data)))
+		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_OBJECT),
+						errmsg("role \"%s\" was concurrently dropped", name)));
+	return ((Form_pg_authid) GETSTRUCT(row))->oid;
+}
+
+static void
+become_session(const char **texts)
+{
+	Oid session_user = next_user(texts);
+	Oid role = next_user(texts); /* of SET ROLE, or invalid */
+	Oid user = next_user(texts); /* it differs in a SECURITY DEFINER function */
+
+	for (size_t i = 0; i < lengthof(settings); i++)
 	{
-		value += strlen(value) + 1;
+		const char *value = next_text(texts);
+
 		if (GetConfigOption(settings[i], true, false) != NULL)
 			SetConfigOption(settings[i], value, PGC_SUSET, PGC_S_SESSION);
 	}
 	SetConfigOption("paxos.ddl", "database", PGC_SUSET, PGC_S_SESSION);
-	SetSessionAuthorization(request->session_user, superuser_arg(request->session_user));
-	SetCurrentRoleId(
-		request->role,
-		superuser_arg(OidIsValid(request->role) ? request->role : request->session_user));
+	SetSessionAuthorization(session_user, superuser_arg(session_user));
+	SetCurrentRoleId(role, superuser_arg(OidIsValid(role) ? role : session_user));
+	SetUserIdAndSecContext(user, 0);
+}
+
+/* PostgreSQL quotes each argument of a setting such as search_path. */
+static void
+assign_value(VariableSetStmt *set, const char *value)
+{
+	List *items = NIL;
+	ListCell *lc;
+
+	if ((GetConfigOptionFlags(set->name, true) & GUC_LIST_QUOTE) == 0 ||
+		!SplitGUCList(pstrdup(value), ',', &items) || items == NIL)
+		items = list_make1(pstrdup(value));
+	set->kind = VAR_SET_VALUE;
+	foreach (lc, items)
+	{
+		A_Const *item = makeNode(A_Const);
+
+		item->val.sval = *makeString(lfirst(lc));
+		item->location = -1;
+		set->args = lappend(set->args, item);
+	}
 }
 
 static void
-execute(const char *sql)
+execute_next(const char **texts, ProcessUtilityContext context)
 {
 	PlannedStmt *statement = makeNode(PlannedStmt);
+	const char *current;
+	Node *stmt;
 
+	become_session(texts);
+	stmt = linitial_node(RawStmt, pg_parse_query(next_text(texts)))->stmt;
+	current = next_text(texts);
+	if (from_current(stmt) != NULL)
+		assign_value(from_current(stmt), current);
 	statement->commandType = CMD_UTILITY;
-	statement->utilityStmt = linitial_node(RawStmt, pg_parse_query(sql))->stmt;
-	paxos_roles_only_replicated = true;
+	statement->utilityStmt = stmt;
 	PushActiveSnapshot(GetTransactionSnapshot());
-	ProcessUtility(statement, sql, false, PROCESS_UTILITY_TOPLEVEL, NULL, NULL, None_Receiver,
+	ProcessUtility(statement, CreateCommandName(stmt), false, context, NULL, NULL, None_Receiver,
 				   NULL);
 	PopActiveSnapshot();
+	CommandCounterIncrement();
+}
+
+static PaxosDelegated
+do_task(const Request *request)
+{
+	const char *texts = request->texts;
+
+	if (!paxos_database_replicated())
+		return PAXOS_DELEGATED_NOT_REPLICATED;
+	if (!paxos_database_replicates_all_kinds())
+		return PAXOS_DELEGATED_OF_1_2;
+	paxos_roles_delegated = true;
+	for (int i = 0; i < request->n_statements; i++)
+		execute_next(&texts,
+					 request->n_statements == 1 ? PROCESS_UTILITY_TOPLEVEL : PROCESS_UTILITY_QUERY);
+	return request->task == PAXOS_DELEGATE_TRY &&
+				   (paxos_capture_current() == NULL || paxos_capture_current()->n_steps == 0)
+			   ? PAXOS_DELEGATED_LOCAL
+			   : PAXOS_DELEGATED_DONE;
 }
 
 void
@@ -129,16 +231,13 @@ paxos_delegate_main(Datum arg)
 
 	SetCurrentStatementStartTimestamp();
 	StartTransactionCommand();
-	answer = !paxos_database_replicated()             ? PAXOS_DELEGATED_NOT_REPLICATED
-			 : !paxos_database_replicates_all_kinds() ? PAXOS_DELEGATED_OF_1_2
-			 : paxos_witness                          ? PAXOS_DELEGATED_WITNESS
-													  : PAXOS_DELEGATED_DONE;
-	if (answer == PAXOS_DELEGATED_DONE && request->texts[0] != '\0')
-	{
-		become_session(request);
-		execute(request->texts);
-	}
-	CommitTransactionCommand();
+	answer = do_task(request);
+	if (request->task == PAXOS_DELEGATE_TRY)
+		AbortCurrentTransaction();
+	else
+		CommitTransactionCommand();
+	if (request->task == PAXOS_DELEGATE_EXECUTE)
+		paxos_ddl_propagate();
 	HOLD_INTERRUPTS();
 	pq_beginmessage(&message, ANSWER);
 	pq_sendbyte(&message, (uint8) answer);
@@ -148,34 +247,60 @@ paxos_delegate_main(Datum arg)
 
 /* ---- the session ---- */
 
+static void
+add_text(StringInfo texts, const char *text)
+{
+	appendStringInfoString(texts, text != NULL ? text : "");
+	appendStringInfoChar(texts, '\0');
+}
+
+static void
+add_user(StringInfo texts, Oid user)
+{
+	add_text(texts, psprintf("%u", user));
+	add_text(texts, GetUserNameFromId(user, true));
+}
+
+StringInfo
+paxos_delegate_describe(const char *sql, const Node *stmt)
+{
+	StringInfo texts = makeStringInfo();
+	const VariableSetStmt *set = from_current(stmt);
+
+	add_user(texts, GetSessionUserId());
+	add_user(texts, GetCurrentRoleId());
+	add_user(texts, GetUserId());
+	for (size_t i = 0; i < lengthof(settings); i++)
+		add_text(texts, GetConfigOption(settings[i], true, false));
+	add_text(texts, sql);
+	add_text(texts, set != NULL ? GetConfigOptionByName(set->name, NULL, false) : NULL);
+	return texts;
+}
+
 static dsm_segment *
-make_request(int cluster, const char *sql)
+make_request(int cluster, PaxosDelegateTask task, const List *statements)
 {
 	StringInfoData texts;
 	dsm_segment *segment;
 	Request *request;
+	ListCell *lc;
 
 	initStringInfo(&texts);
-	appendBinaryStringInfo(&texts, sql, (int) strlen(sql) + 1);
-	for (int i = 0; i < lengthof(settings); i++)
-	{
-		const char *value = GetConfigOption(settings[i], true, false);
-
-		appendStringInfoString(&texts, value != NULL ? value : "");
-		appendStringInfoChar(&texts, '\0');
-	}
+	foreach (lc, statements)
+		appendBinaryStringInfo(&texts, ((StringInfo) lfirst(lc))->data,
+							   ((StringInfo) lfirst(lc))->len);
 	segment = dsm_create(QUEUE_BYTES + offsetof(Request, texts) + texts.len, 0);
 	request = request_in(segment);
 	request->cluster = cluster;
-	request->session_user = GetSessionUserId();
-	request->role = GetCurrentRoleId();
+	request->task = task;
+	request->n_statements = list_length(statements);
 	memcpy(request->texts, texts.data, texts.len);
 	shm_mq_set_receiver(shm_mq_create(dsm_segment_address(segment), QUEUE_BYTES), MyProc);
 	return segment;
 }
 
 static BackgroundWorkerHandle *
-start_worker(dsm_segment *segment)
+start_worker(dsm_segment *segment, int wait_ms)
 {
 	BackgroundWorker worker = {.bgw_name = PAXOS_DELEGATE_TYPE,
 							   .bgw_type = PAXOS_DELEGATE_TYPE,
@@ -187,12 +312,29 @@ start_worker(dsm_segment *segment)
 							   .bgw_function_name = "paxos_delegate_main",
 							   .bgw_main_arg = UInt32GetDatum(dsm_segment_handle(segment)),
 							   .bgw_notify_pid = MyProcPid};
+	TimestampTz began = GetCurrentTimestamp();
 	BackgroundWorkerHandle *handle;
 
-	return RegisterDynamicBackgroundWorker(&worker, &handle) ? handle : NULL;
+	while (!RegisterDynamicBackgroundWorker(&worker, &handle))
+	{
+		if (wait_ms == PAXOS_DELEGATE_NO_WAIT)
+			return NULL;
+		if (wait_ms > 0 && TimestampDifferenceExceeds(began, GetCurrentTimestamp(), wait_ms))
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
+				 errmsg("no background worker became free within %d ms", wait_ms),
+				 errdetail(
+					 "A worker has to change the roles in database \"%s\".  Nothing was changed.",
+					 paxos_cluster_database(request_in(segment)->cluster)),
+				 errhint(
+					 "Retry, issue the statement in that database, or increase max_worker_processes.")));
+		PAXOS_SLEEP(RETRY_MS, "PaxosRoleStatement");
+	}
+	return handle;
 }
 
-/* False: the worker has ended.  Cancel interrupts are held. */
+/* False: the worker has ended.  A cancellation that is held off goes to the worker. */
 static bool
 receive(shm_mq_handle *queue, BackgroundWorkerHandle *worker, StringInfo message)
 {
@@ -212,7 +354,8 @@ receive(shm_mq_handle *queue, BackgroundWorkerHandle *worker, StringInfo message
 			return result == SHM_MQ_SUCCESS;
 
 		/* It has its signal handlers by the time that it has attached to the queue. */
-		if (QueryCancelPending && shm_mq_get_sender(shm_mq_get_queue(queue)) != NULL &&
+		if (QueryCancelPending && QueryCancelHoldoffCount > 0 &&
+			shm_mq_get_sender(shm_mq_get_queue(queue)) != NULL &&
 			GetBackgroundWorkerPid(worker, &pid) == BGWH_STARTED)
 		{
 			QueryCancelPending = false;
@@ -224,7 +367,7 @@ receive(shm_mq_handle *queue, BackgroundWorkerHandle *worker, StringInfo message
 
 /* An error ends the worker, which turns it into FATAL.  NO_WORKER: it has ended without a word. */
 static PaxosDelegated
-await_answer(shm_mq_handle *queue, BackgroundWorkerHandle *worker)
+await_answer(shm_mq_handle *queue, BackgroundWorkerHandle *worker, bool notices)
 {
 	StringInfoData message;
 
@@ -235,7 +378,7 @@ await_answer(shm_mq_handle *queue, BackgroundWorkerHandle *worker)
 
 		if (type == ANSWER)
 			return (PaxosDelegated) pq_getmsgbyte(&message);
-		if (type != 'E' && type != 'N')
+		if (type != 'E' && (type != 'N' || !notices))
 			continue;
 		pq_parse_errornotice(&message, &error);
 		error.elevel = Min(error.elevel, ERROR);
@@ -245,28 +388,31 @@ await_answer(shm_mq_handle *queue, BackgroundWorkerHandle *worker)
 }
 
 PaxosDelegated
-paxos_delegate(int cluster, const char *sql)
+paxos_delegate(int cluster, PaxosDelegateTask task, const List *statements, int wait_ms)
 {
-	dsm_segment *segment = make_request(cluster, sql != NULL ? sql : "");
-	BackgroundWorkerHandle *worker = start_worker(segment);
+	dsm_segment *segment = make_request(cluster, task, statements);
+	BackgroundWorkerHandle *worker = start_worker(segment, wait_ms);
 	PaxosDelegated answer = PAXOS_DELEGATED_NO_WORKER;
+	bool executes = task == PAXOS_DELEGATE_EXECUTE;
 
 	if (worker != NULL)
 	{
-		HOLD_CANCEL_INTERRUPTS(); /* an error resumes them */
-		answer = await_answer(shm_mq_attach(dsm_segment_address(segment), segment, worker), worker);
-		if (answer == PAXOS_DELEGATED_NO_WORKER && sql != NULL)
+		if (executes)
+			HOLD_CANCEL_INTERRUPTS(); /* an error resumes them */
+		answer = await_answer(shm_mq_attach(dsm_segment_address(segment), segment, worker), worker,
+							  executes);
+		if (answer == PAXOS_DELEGATED_NO_WORKER && wait_ms != PAXOS_DELEGATE_NO_WAIT)
 			ereport(ERROR,
-					(errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
+					(errcode(executes ? ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN
+									  : ERRCODE_CANNOT_CONNECT_NOW),
 					 errmsg("the worker that executes the statement in database \"%s\" has ended",
 							paxos_cluster_database(cluster)),
-					 errdetail("The statement may or may not have taken effect.")));
+					 executes ? errdetail("The statement may or may not have taken effect.") : 0));
 
 		/* The next statement may need its slot, or the database for itself. */
 		(void) WaitForBackgroundWorkerShutdown(worker);
-		if (answer == PAXOS_DELEGATED_DONE && sql != NULL)
-			QueryCancelPending = false; /* it has come too late */
-		RESUME_CANCEL_INTERRUPTS();
+		if (executes)
+			RESUME_CANCEL_INTERRUPTS();
 	}
 	dsm_detach(segment);
 	return answer;

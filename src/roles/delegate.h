@@ -5,22 +5,39 @@
 #ifndef PAXOS_ROLES_DELEGATE_H
 #define PAXOS_ROLES_DELEGATE_H
 
+#include "lib/stringinfo.h"
+#include "nodes/pg_list.h"
+
 /* Its type in pg_stat_activity. */
 #define PAXOS_DELEGATE_TYPE "paxos role statement"
 
+/* As the time to wait for a free worker. */
+#define PAXOS_DELEGATE_NO_WAIT (-1)
+
+typedef enum PaxosDelegateTask
+{
+	PAXOS_DELEGATE_ASK,    /* whether the database is replicated */
+	PAXOS_DELEGATE_TRY,    /* the statements, and roll them back */
+	PAXOS_DELEGATE_EXECUTE /* them in one transaction */
+} PaxosDelegateTask;
+
 typedef enum PaxosDelegated
 {
-	PAXOS_DELEGATED_NO_WORKER,      /* none could be started, so nothing is known */
+	PAXOS_DELEGATED_NO_WORKER,      /* only with PAXOS_DELEGATE_NO_WAIT; nothing is known */
 	PAXOS_DELEGATED_NOT_REPLICATED, /* nothing has been executed */
 	PAXOS_DELEGATED_OF_1_2, /* version 1.2 has replicated it, under which such statements are local */
-	PAXOS_DELEGATED_WITNESS, /* it is replicated, but nothing can be executed here */
+	PAXOS_DELEGATED_LOCAL, /* the statements that were tried change nothing that it replicates */
 	PAXOS_DELEGATED_DONE
 } PaxosDelegated;
 
+/* A statement about roles with all that gives it its meaning now: the users and the settings. */
+extern StringInfo paxos_delegate_describe(const char *sql, const Node *stmt);
+
 /*
- * Executes and commits a statement about roles in the database of that cluster, as the current user.  Its notices and errors are
- * raised here.  Without a statement, only finds out whether that would be possible.
+ * Has the task done in the database of that cluster.  'statements' are results of paxos_delegate_describe().  Their errors are
+ * raised here, and so is 53400 if no worker is free within wait_ms (0: no limit).
  */
-extern PaxosDelegated paxos_delegate(int cluster, const char *sql);
+extern PaxosDelegated paxos_delegate(int cluster, PaxosDelegateTask task, const List *statements,
+									 int wait_ms);
 
 #endif /* PAXOS_ROLES_DELEGATE_H */

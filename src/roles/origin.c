@@ -74,7 +74,7 @@ typedef struct Statement
 	List *local; /* OIDs of the roles for which a notice has been given */
 } Statement;
 
-bool paxos_roles_only_replicated = false;
+bool paxos_roles_delegated = false;
 
 /* ---- which roles ---- */
 
@@ -214,7 +214,7 @@ static bool
 can_replicate(const Statement *s, Oid role)
 {
 	return is_replicated(s, role) ||
-		   (s->by_superuser && !paxos_roles_only_replicated && !paxos_role_is_reserved(role));
+		   (s->by_superuser && !paxos_roles_delegated && !paxos_role_is_reserved(role));
 }
 
 /* Make the role replicated if it is not.  Returns false, with a notice, if it stays local. */
@@ -249,10 +249,17 @@ note_accepted(Statement *s)
 	}
 }
 
+/* The client of a delegated statement has had PostgreSQL's notices.  An error ends the worker. */
 static void
 run(Statement *s)
 {
+	int level = client_min_messages;
+
+	if (paxos_roles_delegated)
+		client_min_messages = ERROR;
 	paxos_utility_next(s->u);
+	if (paxos_roles_delegated)
+		client_min_messages = level;
 	note_accepted(s);
 }
 

@@ -7,8 +7,8 @@
 
 #include "base/utility.h"
 
-/* No statement makes an existing role replicated: it comes from another database, which can have roles of its own. */
-extern bool paxos_roles_only_replicated;
+/* Statements come from another database.  That can have roles of its own, so none makes an existing role replicated. */
+extern bool paxos_roles_delegated;
 
 /* Is it about roles, or about the settings, owner or privileges of that database?  InvalidOid stands for any database. */
 extern bool paxos_is_role_statement(Node *parse, Oid database);

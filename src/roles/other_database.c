@@ -2,12 +2,16 @@
  * other_database.c
  *	  Statements about the whole server that are not issued in its replicated database.
  *
- * Roles belong to the server, and programs such as createuser connect to any of its databases.  A statement that is a
- * transaction by itself is therefore executed in the replicated database instead (roles/delegate.c).  That is impossible for a
- * part of a transaction, and ambiguous if several databases are replicated.  The statement then changes this server, with a
- * warning.  So does CREATE DATABASE, wherever it is issued.
+ * Roles belong to the server, and programs such as createuser connect to any of its databases.  PostgreSQL executes their
+ * statements in the session, with its password check and its audit, and the rest of the transaction sees their effect.  At the commit
+ * the transaction is undone (roles/undo.c), and a worker repeats them in the replicated database (roles/delegate.c).
  *
- * State: which databases this transaction has found to be replicated.
+ * That is impossible if the transaction has changed anything else.  It then changes this server, with a warning.  So does
+ * CREATE DATABASE, wherever it is issued.  Whatever writes to a table or a catalog uses up a command ID, so the transaction has
+ * changed only roles if their statements have used up all of its IDs.  A write that was rolled back counts, too, unless
+ * ROLLBACK TO has undone it before the next SAVEPOINT.
+ *
+ * State: of the current transaction, its statements about roles, and which databases it has found to be replicated.
  */
 #include "postgres.h"
 
@@ -17,33 +21,80 @@
 #include "catalog/pg_database.h"
 #include "commands/dbcommands.h"
 #include "commands/extension.h"
-#include "common/string.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "storage/proc.h"
+#include "utils/fmgroids.h"
 #include "utils/guc_tables.h"
+#include "utils/memutils.h"
 #include "utils/syscache.h"
+#include "utils/timeout.h"
 
 #include "base/clusters.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
+#include "base/subtransaction.h"
 #include "replicated/database.h"
 #include "roles/delegate.h"
 #include "roles/origin.h"
 #include "roles/other_database.h"
+#include "roles/undo.h"
+#include "session/late_cancel.h"
 
 #define HINT_LOCAL "SET paxos.ddl = tables to change one server on purpose."
 
-/* The replicated databases of this server. */
-typedef struct Found
+/* pg_logical_emit_message(), whose macros differ between versions of PostgreSQL. */
+#define EMIT_TEXT_MESSAGE 3577
+#define EMIT_BYTEA_MESSAGE 3578
+
+/* A replicated database of this server, or one that could not be asked. */
+typedef struct Database
 {
-	int n;
-	int cluster; /* the first of them */
-	Oid database;
+	int cluster;
+	Oid oid;
 	PaxosDelegated state;
-} Found;
+} Database;
+
+typedef struct Statement
+{
+	TransactionId xid; /* of its subtransaction */
+	const char *name;
+	StringInfo description;
+	bool warned;
+} Statement;
+
+typedef struct Transaction
+{
+	LocalTransactionId id;
+	bool has_asked;
+	List *databases;
+	List *statements;
+	CommandId next_command; /* the first that no statement about roles has used up */
+	bool changes_more;
+	bool has_savepoint;
+	bool changed_more_at_savepoint; /* at the latest */
+} Transaction;
+
+static Transaction transaction;
+static MemoryContext transaction_cxt = NULL; /* it outlasts the undoing */
+
+static Transaction *
+current_transaction(void)
+{
+	if (transaction.id == PaxosMyTransaction())
+		return &transaction;
+	if (transaction_cxt == NULL)
+		transaction_cxt =
+			AllocSetContextCreate(TopMemoryContext, "paxos role statements", ALLOCSET_SMALL_SIZES);
+	transaction = (Transaction){.id = PaxosMyTransaction(), .next_command = FirstCommandId};
+	MemoryContextReset(transaction_cxt);
+	return &transaction;
+}
+
+/* ---- the replicated databases ---- */
 
 static bool
 may_be_member(int cluster)
@@ -54,34 +105,258 @@ may_be_member(int cluster)
 	LWLockAcquire(lock, LW_SHARED);
 	membership = paxos_shared_of(cluster)->membership;
 	LWLockRelease(lock);
-	return membership == PAXOS_NO_DATABASE || membership == PAXOS_MEMBER ||
-		   membership == PAXOS_FENCED;
+	return membership == PAXOS_NO_DATABASE || membership == PAXOS_JOINING ||
+		   membership == PAXOS_MEMBER || membership == PAXOS_FENCED;
 }
 
-/* A database that cannot be asked counts as replicated. */
-static Found
-find_replicated(void)
+/* Those that turn out not to be replicated are forgotten. */
+static void
+ask_databases(Transaction *t, int wait_ms)
 {
-	static LocalTransactionId found_in = InvalidLocalTransactionId;
-	static Found found;
+	for (int i = list_length(t->databases) - 1; i >= 0; i--)
+	{
+		Database *d = list_nth(t->databases, i);
 
-	if (found_in == PaxosMyTransaction())
-		return found;
-	found.n = 0;
+		if (d->state == PAXOS_DELEGATED_NO_WORKER)
+			d->state = paxos_delegate(d->cluster, PAXOS_DELEGATE_ASK, NIL, wait_ms);
+		if (d->state == PAXOS_DELEGATED_NOT_REPLICATED)
+			t->databases = list_delete_nth_cell(t->databases, i);
+	}
+}
+
+/* It does not wait for a worker: most callers only give a warning. */
+static List *
+replicated_databases(void)
+{
+	Transaction *t = current_transaction();
+
+	if (t->has_asked)
+		return t->databases;
+	t->databases = NIL;
 	for (int cluster = 0; cluster < paxos_n_clusters; cluster++)
 	{
 		Oid database = get_database_oid(paxos_cluster_database(cluster), true);
-		PaxosDelegated state;
+		MemoryContext caller;
+		Database *d;
 
 		if (!OidIsValid(database) || database == MyDatabaseId || !may_be_member(cluster))
 			continue;
-		state = paxos_delegate(cluster, NULL);
-		if (state != PAXOS_DELEGATED_NOT_REPLICATED && found.n++ == 0)
-			found = (Found){1, cluster, database, state};
+		caller = MemoryContextSwitchTo(transaction_cxt);
+		d = palloc(sizeof(Database));
+		*d = (Database){cluster, database, PAXOS_DELEGATED_NO_WORKER};
+		t->databases = lappend(t->databases, d);
+		MemoryContextSwitchTo(caller);
 	}
-	found_in = PaxosMyTransaction();
-	return found;
+	ask_databases(t, PAXOS_DELEGATE_NO_WAIT);
+	t->has_asked = true;
+	return t->databases;
 }
+
+static const char *
+name_of(const Database *d)
+{
+	return paxos_cluster_database(d->cluster);
+}
+
+static HeapTuple
+row_of(const Database *d)
+{
+	return SearchSysCacheCopy1(DATABASEOID, ObjectIdGetDatum(d->oid));
+}
+
+static int
+hint_to_issue_in(const Database *d)
+{
+	return errhint("Issue it in the replicated database \"%s\" to change all nodes.  " HINT_LOCAL,
+				   name_of(d));
+}
+
+/* ---- the transaction ---- */
+
+static void
+note_other_changes(Transaction *t)
+{
+	CommandCounterIncrement();
+	t->changes_more |= GetCurrentCommandId(false) != t->next_command;
+}
+
+/* Why the transaction has to change this node alone; NULL if it need not. */
+static const char *
+obstacle(const Transaction *t)
+{
+	ListCell *lc;
+
+	foreach (lc, t->databases)
+	{
+		if (((const Database *) lfirst(lc))->state == PAXOS_DELEGATED_OF_1_2)
+			return "Version 1.2 has replicated the database, and paxos_replicate_database() has not been called again.";
+	}
+	return t->changes_more
+			   ? "The statement is part of a transaction in another database that does not only change roles."
+			   : NULL;
+}
+
+/* The statement and the context of a message can contain a password. */
+static void
+warn(const Transaction *t, Statement *s)
+{
+	if (!s->warned)
+		ereport(WARNING,
+				(errmsg("%s takes effect on this node only", s->name),
+				 errdetail_internal("%s", obstacle(t)), hint_to_issue_in(linitial(t->databases)),
+				 errhidestmt(true), errhidecontext(true)));
+	s->warned = true;
+}
+
+/* The undoing has ended a SET LOCAL that may have kept the statement out of the log. */
+static void
+hide_statement(void *arg)
+{
+	(void) errhidestmt(true);
+}
+
+/* Of several, the one whose log the statements need.  If they need none, any can execute them. */
+static const Database *
+choose_database(const Transaction *t, const List *descriptions, int wait_ms)
+{
+	const Database *chosen = NULL;
+	ListCell *lc;
+
+	foreach (lc, list_length(t->databases) > 1 ? t->databases : NIL)
+	{
+		const Database *d = lfirst(lc);
+
+		if (paxos_delegate(d->cluster, PAXOS_DELEGATE_TRY, descriptions, wait_ms) !=
+			PAXOS_DELEGATED_DONE)
+			continue;
+		if (chosen != NULL)
+			ereport(ERROR,
+					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					 errmsg("cannot change the roles of several clusters from another database"),
+					 errdetail("The change concerns the replicated databases \"%s\" and \"%s\".",
+							   name_of(chosen), name_of(d)),
+					 errhint("Issue it in one of them.  " HINT_LOCAL)));
+		chosen = d;
+	}
+	return chosen != NULL ? chosen : linitial(t->databases);
+}
+
+static void
+undo_and_delegate(const Transaction *t, const List *descriptions)
+{
+	int wait_ms = paxos_statement_timeout_ms;
+	List *settings = paxos_undo_transaction(transaction_cxt);
+	const Database *d = choose_database(t, descriptions, wait_ms);
+
+	if (paxos_delegate(d->cluster, PAXOS_DELEGATE_EXECUTE, descriptions, wait_ms) !=
+		PAXOS_DELEGATED_DONE)
+		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+						errmsg("database \"%s\" has ceased to be replicated", name_of(d)),
+						errhint("The transaction might succeed if retried.")));
+	HOLD_CANCEL_INTERRUPTS();
+	paxos_undo_restore_settings(settings);
+	RESUME_CANCEL_INTERRUPTS();
+}
+
+static void
+end_transaction(Transaction *t, const List *statements, bool prepares)
+{
+	MemoryContext caller;
+	List *descriptions = NIL;
+	ListCell *lc;
+
+	note_other_changes(t);
+	if (obstacle(t) == NULL)
+		ask_databases(t, paxos_statement_timeout_ms);
+	if (t->databases == NIL)
+		return;
+	if (obstacle(t) != NULL)
+	{
+		foreach (lc, statements)
+			warn(t, lfirst(lc));
+		return;
+	}
+	if (prepares)
+		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("cannot PREPARE a transaction that has changed replicated roles"),
+						errhint("Use COMMIT.  " HINT_LOCAL)));
+	caller = MemoryContextSwitchTo(transaction_cxt);
+	foreach (lc, statements)
+		descriptions = lappend(descriptions, ((Statement *) lfirst(lc))->description);
+	MemoryContextSwitchTo(caller);
+	undo_and_delegate(t, descriptions);
+}
+
+/* PostgreSQL stops the timer of a statement before its commit, but here the commit does the statement's work. */
+void
+paxos_other_database_before_commit(bool prepares)
+{
+	ErrorContextCallback hiding = {.previous = error_context_stack, .callback = hide_statement};
+	List *statements = NIL;
+	bool sets_timer;
+	ListCell *lc;
+
+	if (transaction.id != PaxosMyTransaction())
+		return;
+	foreach (lc, transaction.statements)
+	{
+		if (TransactionIdIsCurrentTransactionId(((Statement *) lfirst(lc))->xid))
+			statements = lappend(statements, lfirst(lc));
+	}
+	if (statements == NIL)
+		return;
+	sets_timer = StatementTimeout > 0 && MyBackendType == B_BACKEND &&
+				 !get_timeout_active(STATEMENT_TIMEOUT);
+	if (sets_timer)
+		enable_timeout_after(STATEMENT_TIMEOUT, StatementTimeout);
+	error_context_stack = &hiding;
+	end_transaction(&transaction, statements, prepares);
+	error_context_stack = hiding.previous;
+	if (sets_timer)
+		disable_timeout(STATEMENT_TIMEOUT, false);
+	paxos_cancel_postpone(); /* it has come too late */
+}
+
+/* These write nothing before the commit, and would be lost with it. */
+void
+paxos_other_database_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id,
+							void *arg)
+{
+	if (access == OAT_FUNCTION_EXECUTE &&
+		(object_id == F_PG_NOTIFY || object_id == EMIT_TEXT_MESSAGE ||
+		 object_id == EMIT_BYTEA_MESSAGE))
+		current_transaction()->changes_more = true;
+}
+
+static bool
+acts_at_commit(const Node *stmt)
+{
+	return IsA(stmt, NotifyStmt) || IsA(stmt, ListenStmt) || IsA(stmt, UnlistenStmt);
+}
+
+/* ROLLBACK TO goes back to the latest savepoint at least.  It can come in a failed transaction, and reads no catalog. */
+static void
+note_savepoint(TransactionStmtKind kind)
+{
+	Transaction *t;
+
+	if (kind == TRANS_STMT_SAVEPOINT && !paxos_database_replicated())
+	{
+		t = current_transaction();
+		note_other_changes(t);
+		t->has_savepoint = true;
+		t->changed_more_at_savepoint = t->changes_more;
+	}
+	else if (kind == TRANS_STMT_ROLLBACK_TO && current_transaction()->has_savepoint)
+	{
+		t = current_transaction();
+		CommandCounterIncrement();
+		t->next_command = GetCurrentCommandId(false);
+		t->changes_more = t->changed_more_at_savepoint;
+	}
+}
+
+/* ---- statements ---- */
 
 static char *
 text_of(const PaxosUtility *u)
@@ -91,87 +366,78 @@ text_of(const PaxosUtility *u)
 	return u->pstmt->stmt_len > 0 ? pnstrdup(start, u->pstmt->stmt_len) : pstrdup(start);
 }
 
-static HeapTuple
-row_of(Oid database)
-{
-	return SearchSysCacheCopy1(DATABASEOID, ObjectIdGetDatum(database));
-}
-
-static bool
-reads_session(const Node *stmt)
-{
-	const VariableSetStmt *set =
-		IsA(stmt, AlterRoleSetStmt)       ? ((const AlterRoleSetStmt *) stmt)->setstmt
-		: IsA(stmt, AlterDatabaseSetStmt) ? ((const AlterDatabaseSetStmt *) stmt)->setstmt
-										  : NULL;
-
-	return set != NULL && set->kind == VAR_SET_CURRENT;
-}
-
-/* Why the statement cannot be delegated; NULL if it can. */
-static const char *
-obstacle(const PaxosUtility *u, const Found *found)
-{
-	HeapTuple row = row_of(found->database);
-
-	if (found->state == PAXOS_DELEGATED_WITNESS)
-		return "This server is a witness.";
-	if (found->state == PAXOS_DELEGATED_OF_1_2)
-		return "Version 1.2 has replicated the database, and paxos_replicate_database() has not been called again.";
-	if (found->n > 1)
-		return "This server has several replicated databases.";
-	if (IsInTransactionBlock(u->context == PROCESS_UTILITY_TOPLEVEL))
-		return "The statement is part of a transaction in another database.";
-	if (reads_session(u->pstmt->utilityStmt))
-		return "The statement uses FROM CURRENT in another database.";
-	if (row == NULL || (((Form_pg_database) GETSTRUCT(row))->encoding != GetDatabaseEncoding() &&
-						!pg_is_ascii(text_of(u))))
-		return "The statement is not in ASCII, and is issued in a database with another encoding.";
-	return NULL;
-}
-
+/* Names and passwords are stored as bytes, so a conversion would give another result than this session has seen. */
 static void
-warn(const PaxosUtility *u, const Found *found, const char *why)
+check_encoding(const Transaction *t, const Statement *s)
 {
-	ereport(WARNING,
-			(errmsg("%s takes effect on this node only", CreateCommandName(u->pstmt->utilityStmt)),
-			 errdetail_internal("%s", why),
-			 errhint("Issue it in the replicated database \"%s\" to change all nodes.  " HINT_LOCAL,
-					 paxos_cluster_database(found->cluster))));
-}
+	bool is_ascii = true;
+	ListCell *lc;
 
-static void
-role_statement(PaxosUtility *u, const Found *found)
-{
-	const char *why = obstacle(u, found);
-	PaxosDelegated answer = why == NULL ? paxos_delegate(found->cluster, text_of(u)) : found->state;
-
-	if (why == NULL && answer == PAXOS_DELEGATED_DONE)
+	for (int i = 0; i < s->description->len; i++)
+		is_ascii &= !IS_HIGHBIT_SET(s->description->data[i]);
+	foreach (lc, is_ascii ? NIL : t->databases)
 	{
-		MyXactFlags |= XACT_FLAGS_NEEDIMMEDIATECOMMIT;
-		return;
+		HeapTuple row = row_of(lfirst(lc));
+
+		if (row != NULL && ((Form_pg_database) GETSTRUCT(row))->encoding != GetDatabaseEncoding())
+			ereport(ERROR,
+					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					 errmsg("cannot replicate %s from a database with another encoding", s->name),
+					 errdetail("The statement or the name of its user is not in ASCII."),
+					 hint_to_issue_in(lfirst(lc)), errhidestmt(true), errhidecontext(true)));
 	}
-	paxos_utility_pass(u);
-	if (answer != PAXOS_DELEGATED_NOT_REPLICATED)
-		warn(u, found,
-			 why != NULL ? why : "No background worker was free; see max_worker_processes.");
+}
+
+static void
+pass(void *arg)
+{
+	paxos_utility_pass(arg);
+}
+
+/* A statement that fails can use up a command ID, too, and its error can be caught. */
+static void
+role_statement(PaxosUtility *u)
+{
+	Transaction *t = current_transaction();
+	Node *stmt = u->pstmt->utilityStmt;
+	MemoryContext caller = MemoryContextSwitchTo(transaction_cxt);
+	Statement *s = palloc(sizeof(Statement));
+	ErrorData *error;
+
+	*s = (Statement){.xid = GetCurrentTransactionId(),
+					 .name = CreateCommandName(stmt),
+					 .description = paxos_delegate_describe(text_of(u), stmt)};
+	MemoryContextSwitchTo(caller);
+	note_other_changes(t);
+	if (obstacle(t) == NULL)
+		check_encoding(t, s);
+	error = paxos_catch_error(pass, u);
+	CommandCounterIncrement();
+	t->next_command = GetCurrentCommandId(false);
+	if (error != NULL)
+		ReThrowError(error);
+	MemoryContextSwitchTo(transaction_cxt);
+	t->statements = lappend(t->statements, s);
+	MemoryContextSwitchTo(caller);
+	if (obstacle(t) != NULL)
+		warn(t, s);
 }
 
 /* They are about the objects of this database, but also change the owners and privileges of all databases. */
 static void
-owned_statement(PaxosUtility *u, const Found *found)
+owned_statement(PaxosUtility *u, const Database *d)
 {
-	HeapTuple before = row_of(found->database);
+	HeapTuple before = row_of(d);
 	HeapTuple after;
 
 	paxos_utility_pass(u);
 	CommandCounterIncrement();
-	after = row_of(found->database);
+	after = row_of(d);
 	if (before != NULL && after != NULL && !ItemPointerEquals(&before->t_self, &after->t_self))
 		ereport(
 			WARNING,
 			(errmsg("the owner or privileges of database \"%s\" have changed on this node only",
-					paxos_cluster_database(found->cluster)),
+					name_of(d)),
 			 errhint(
 				 "Call paxos_replicate_database() in that database on this node to change all nodes.")));
 }
@@ -181,8 +447,8 @@ static void
 create_database(PaxosUtility *u)
 {
 	const char *name = pstrdup(((const CreatedbStmt *) u->pstmt->utilityStmt)->dbname);
-	bool warns =
-		paxos_cluster_find(name) < 0 && (paxos_database_replicated() || find_replicated().n > 0);
+	bool warns = paxos_cluster_find(name) < 0 &&
+				 (paxos_database_replicated() || replicated_databases() != NIL);
 
 	paxos_utility_pass(u);
 	if (warns)
@@ -212,23 +478,42 @@ concerns_server(Node *stmt)
 		   !XactReadOnly && !paxos_applying && !paxos_trying && !is_meant_for_this_node();
 }
 
+/* The first replicated database that the statement concerns, or NULL. */
+static const Database *
+concerned_database(Node *stmt)
+{
+	ListCell *lc;
+
+	if (!concerns_server(stmt) || paxos_database_replicated())
+		return NULL;
+	foreach (lc, replicated_databases())
+	{
+		if (paxos_is_role_statement(stmt, ((const Database *) lfirst(lc))->oid))
+			return lfirst(lc);
+	}
+	return NULL;
+}
+
 void
 paxos_other_database_utility(PaxosUtility *u)
 {
 	Node *stmt = u->pstmt->utilityStmt;
-	Found found = {0};
+	const Database *database;
 
 	if (concerns_server(stmt) && IsA(stmt, CreatedbStmt))
 	{
 		create_database(u);
 		return;
 	}
-	if (concerns_server(stmt) && !paxos_database_replicated())
-		found = find_replicated();
-	if (found.n == 0 || !paxos_is_role_statement(stmt, found.database))
+	if (IsA(stmt, TransactionStmt))
+		note_savepoint(((TransactionStmt *) stmt)->kind);
+	if (acts_at_commit(stmt))
+		current_transaction()->changes_more = true;
+	database = concerned_database(stmt);
+	if (database == NULL)
 		paxos_utility_pass(u);
 	else if (IsA(stmt, DropOwnedStmt) || IsA(stmt, ReassignOwnedStmt))
-		owned_statement(u, &found);
+		owned_statement(u, database);
 	else
-		role_statement(u, &found);
+		role_statement(u);
 }

@@ -8,5 +8,9 @@
 #include "base/hook_call.h"
 
 extern PaxosUtilityHandler paxos_other_database_utility;
+extern PaxosAccessHandler paxos_other_database_access;
+
+/* At XACT_EVENT_PRE_COMMIT and PRE_PREPARE.  It can replace the transaction with a new one. */
+extern void paxos_other_database_before_commit(bool prepares);
 
 #endif /* PAXOS_ROLES_OTHER_DATABASE_H */
