@@ -319,6 +319,7 @@ utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 static PaxosAccessHandler *const access_chain[] = {
 	paxos_sequence_calls_access,  paxos_dependents_access,     paxos_own_tables_access,
 	paxos_unplanned_calls_access, paxos_logical_target_access, paxos_large_object_access,
+	paxos_other_database_access,
 };
 
 /* Then these, if an object is created, altered or dropped. */

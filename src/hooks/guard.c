@@ -92,6 +92,7 @@
 #include "leases/session.h"
 #include "logical/subscriber.h"
 #include "roles/origin.h"
+#include "roles/other_database.h"
 #include "sequences/serial.h"
 #include "table_locks/statement.h"
 #include "table_locks/table_lock.h"
@@ -560,6 +561,10 @@ at_transaction_end(XactEvent event, void *arg)
 {
 	switch (event)
 	{
+		case XACT_EVENT_PRE_COMMIT:
+		case XACT_EVENT_PRE_PREPARE:
+			paxos_other_database_before_commit(event == XACT_EVENT_PRE_PREPARE);
+			return;
 		case XACT_EVENT_COMMIT:
 			if (wake_at_commit)
 			{

@@ -32,6 +32,10 @@ settle();
 is(limit_of($n1, 'shared'), 2, 'it can be changed through the other cluster, too');
 is($n1->try('DROP ROLE shared')->{sqlstate}, '2BP01', 'and is not dropped while it owns a table there');
 
+$n1->sql('ALTER ROLE of_shop CONNECTION LIMIT 4; ALTER DATABASE mail SET work_mem = 77; ALTER ROLE CURRENT_USER CONNECTION LIMIT -1', database => 'postgres');
+is(limit_of($n2, 'of_shop') . $n2->sql('SHOW work_mem', database => 'mail'), '477kB', 'a statement from a third database goes to the cluster that it concerns');
+$n1->fails('ALTER ROLE shared CONNECTION LIMIT 4', '0A000', qr/several clusters/, 'and is rejected if it concerns both', database => 'postgres');
+
 # This server is a member of one cluster only.
 my $n3 = $c->add_server;
 $n3->start;

@@ -49,7 +49,7 @@ is(on_all(q{SELECT count(*) FROM pg_db_role_setting WHERE 'work_mem=6MB' = ANY (
 like(elsewhere($n1, 'SET SESSION AUTHORIZATION web; ALTER ROLE web SUPERUSER'), qr/ERROR:  42501/, 'the statement has the privileges of its session');
 like(elsewhere($n1, 'SET ROLE web; CREATE ROLE other'), qr/ERROR:  42501/, '... also after SET ROLE');
 like(elsewhere($n1, 'SET ROLE admin; CREATE ROLE boss SUPERUSER'), qr/ERROR:  42501/, '... and no more');
-like(elsewhere($n1, 'DROP ROLE IF EXISTS nobody'), qr/NOTICE: .*"nobody" does not exist/, 'notices reach the client');
+is(scalar(() = elsewhere($n1, 'DROP ROLE IF EXISTS nobody') =~ /NOTICE: .*"nobody" does not exist/g), 1, 'a notice reaches the client once');
 like(elsewhere($n1, 'BEGIN READ ONLY; DROP ROLE web'), qr/ERROR:  25006/, 'a read-only transaction changes nothing');
 
 my $holder = $n2->session;
@@ -61,8 +61,8 @@ is(on_all(q{SELECT rolconnlimit FROM pg_roles WHERE rolname = 'web'}), '-1|-1|-1
 program($n1, 'dropuser', 'web');
 is(on_all(q{SELECT to_regrole('web')}), '||', 'dropuser');
 
-like(elsewhere($n1, 'BEGIN; CREATE ROLE here; COMMIT'), qr/WARNING: .*CREATE ROLE takes effect on this node only.*HINT: .*"app"/s, 'a transaction block warns');
-like(elsewhere($n1, q{DO 'BEGIN ALTER ROLE admin NOLOGIN; END'}), qr/WARNING: .*on this node only/, 'so does a function');
+like(elsewhere($n1, 'BEGIN; CREATE ROLE here; CREATE TABLE t (); COMMIT'), qr/WARNING: .*CREATE ROLE takes effect on this node only.*HINT: .*"app"/s,
+	'a transaction that changes more warns');
 is(elsewhere($n1, 'SET paxos.ddl = tables; CREATE ROLE meant; CREATE DATABASE meant'), '', 'paxos.ddl = tables does not');
 like(elsewhere($n1, 'ALTER ROLE meant LOGIN'), qr/NOTICE: .*"meant" is not replicated/, 'a local role stays local');
 is(on_all(q{SELECT count(*) FROM pg_roles WHERE rolname IN ('here', 'meant')}), '2|0|0', 'other nodes have neither');
