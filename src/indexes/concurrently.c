@@ -8,7 +8,8 @@
  * same result, and is the only one that lags meanwhile.
  *
  * So the replicated state has no phases.  A node that is down, restarts or joins needs no special treatment, and after
- * an error, a cancel or a crash only pending indexes are left, which each learner drops.
+ * an error, a cancel or a crash only pending indexes are left, which each learner drops.  A statement waits for that where its
+ * client would otherwise find them in the catalogs.
  *
  * From its slot on, the index constrains writes.  The command therefore needs the table to itself for a moment, like
  * any CREATE INDEX.  With paxos.table_locks = cluster it asks for that lock again and again, each time briefly, so that
@@ -19,30 +20,38 @@
 #include "postgres.h"
 
 #include "access/xact.h"
+#include "catalog/index.h"
 #include "catalog/objectaddress.h"
 #include "miscadmin.h"
 #include "storage/latch.h"
 #include "storage/proc.h"
 #include "utils/builtins.h"
+#include "utils/guc.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 
+#include "acceptor/log.h"
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/require.h"
+#include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sleep.h"
+#include "base/subtransaction.h"
 #include "command/ddl_option.h"
 #include "ddl/bindings/binding.h"
 #include "ddl/bindings/resolution.h"
 #include "ddl/bindings/since_trial.h"
 #include "ddl/catalog/object.h"
+#include "ddl/origin/propagate.h"
 #include "ddl/origin/statement.h"
 #include "ddl/origin/transaction.h"
 #include "indexes/concurrently.h"
 #include "indexes/member_calls.h"
 #include "indexes/pending.h"
 #include "session/wait.h"
+#include "table_locks/await_lockers.h"
 #include "table_locks/bypass.h"
 #include "table_locks/table_lock.h"
 #include "tables/table.h"
@@ -54,6 +63,10 @@
 
 /* A node gives up its index when a concurrent write does not fit it.  The next build finds out if the row has stayed. */
 #define MAX_BUILDS_PER_NODE 5
+
+/* How long a failed build may take to disappear.  Its error must not wait for a long transaction. */
+#define CLEAN_UP_MS 2000
+#define BUILDER_LOOK_MS 10
 
 struct PaxosIndexBuild
 {
@@ -157,6 +170,82 @@ paxos_concurrently_until_done(PaxosUtility *u, PaxosDdlAttempt attempt, void *ar
 }
 
 /* ------------------------------------------------------------------
+ * What is left
+ * ------------------------------------------------------------------
+ */
+
+/* Gives up the locks and snapshots of the statement, for which builders and the learner would wait. */
+static void
+begin_new_transaction(void)
+{
+	MemoryContext context = CurrentMemoryContext;
+
+	while (ActiveSnapshotSet())
+		PopActiveSnapshot();
+	CommitTransactionCommand();
+	StartTransactionCommand();
+	MemoryContextSwitchTo(context);
+}
+
+static void
+explain_wait(void *arg)
+{
+	errcontext("waiting for the last users of the dropped index, which is removed automatically");
+}
+
+void
+paxos_concurrently_await_drop(int64 table_id)
+{
+	ErrorContextCallback context = {.previous = error_context_stack, .callback = explain_wait};
+
+	begin_new_transaction();
+	error_context_stack = &context;
+	list_free(paxos_ddl_await_members(paxos_acceptor_look().chosen,
+									  (px_usec) paxos_election_timeout_ms * 1000));
+	paxos_await_lockers(table_id);
+	error_context_stack = context.previous;
+}
+
+/* The builder of a statement that has just been canceled has yet to notice that. */
+bool
+paxos_concurrently_await_leftover(Oid index)
+{
+	int64 table_id = paxos_table_id(IndexGetRelation(index, true));
+	px_usec until = paxos_now_us() + (px_usec) CLEAN_UP_MS * 1000;
+
+	while (paxos_pending_has_builder(index))
+	{
+		if (paxos_now_us() > until)
+			return false;
+		PAXOS_SLEEP(BUILDER_LOOK_MS, "PaxosTableLock");
+		AcceptInvalidationMessages();
+	}
+	paxos_concurrently_await_drop(table_id);
+	return true;
+}
+
+static void
+await_briefly(void *table_id)
+{
+	(void) set_config_option("lock_timeout", CppAsString2(CLEAN_UP_MS), PGC_USERSET, PGC_S_SESSION,
+							 GUC_ACTION_SAVE, true, ERROR, false);
+	paxos_await_lockers(*(int64 *) table_id);
+}
+
+/* The builders end with their connections. */
+static void
+clean_up_build(const PaxosIndexBuild *build, List *calls)
+{
+	int64 table_id = build->op.table_ids[0];
+	ErrorData *error;
+
+	paxos_calls_close(calls);
+	error = paxos_catch_error(await_briefly, &table_id);
+	if (error != NULL && error->sqlerrcode == ERRCODE_QUERY_CANCELED)
+		ReThrowError(error);
+}
+
+/* ------------------------------------------------------------------
  * The builds
  * ------------------------------------------------------------------
  */
@@ -247,8 +336,10 @@ with_real_name(const PaxosIndexBuild *build, const char *text)
 }
 
 static void
-raise_error_of(const PaxosIndexBuild *build, const PaxosMemberCall *call)
+raise_error_of(const PaxosIndexBuild *build, const PaxosMemberCall *call, List *calls)
 {
+	if (call->sqlstate != ERRCODE_LOCK_NOT_AVAILABLE)
+		clean_up_build(build, calls);
 	ereport(ERROR,
 			(errcode(call->sqlstate), errmsg_internal("%s", with_real_name(build, call->message)),
 			 call->detail != NULL ? errdetail_internal("%s", call->detail) : 0,
@@ -315,7 +406,7 @@ run_round(const PaxosIndexBuild *build, List *calls)
 		if (call->message == NULL)
 			any = true;
 		else if (!was_interrupted(call) && !cannot_take_part(call))
-			raise_error_of(build, call);
+			raise_error_of(build, call, calls);
 		if (call->message == NULL ? strcmp(call->values[0], "t") == 0 : was_interrupted(call))
 			round = ROUND_BUILT;
 	}
@@ -371,16 +462,9 @@ send_command(PaxosUtility *u, void *arg)
 bool
 paxos_concurrently_create(PaxosUtility *u, PaxosIndexBuild *build)
 {
-	MemoryContext context = CurrentMemoryContext;
 	List *calls = paxos_calls_new(build->members, "index build");
 
-	/* The builder on this node waits for older snapshots. */
-	while (ActiveSnapshotSet())
-		PopActiveSnapshot();
-	CommitTransactionCommand();
-	StartTransactionCommand();
-	MemoryContextSwitchTo(context);
-
+	begin_new_transaction();
 	build->overtaken = !build_on_all_nodes(build, calls);
 	if (!build->overtaken)
 		paxos_concurrently_until_done(u, send_command, build);

@@ -26,4 +26,10 @@ extern bool paxos_concurrently_create(PaxosUtility *u, PaxosIndexBuild *build);
 extern void paxos_concurrently_until_done(PaxosUtility *u, PaxosDdlAttempt attempt, void *arg);
 pg_nodiscard extern bool paxos_concurrently_submit(PaxosDdlOp *op);
 
+/* After the command of DROP INDEX CONCURRENTLY: commits, and waits until no node keeps the index for a transaction. */
+extern void paxos_concurrently_await_drop(int64 table_id);
+
+/* If this is what a failed statement has left, waits until the learner has dropped it, and returns true. */
+extern bool paxos_concurrently_await_leftover(Oid index);
+
 #endif /* PAXOS_INDEXES_CONCURRENTLY_H */

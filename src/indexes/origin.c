@@ -415,16 +415,23 @@ drop_command(const DropStmt *stmt, Oid index)
 	return op;
 }
 
-/* A trial would wait for the table's writers, so the checks are made here.  '*arg': has it waited for the table's users? */
+typedef struct ConcurrentDrop
+{
+	bool has_waited; /* for the table's users */
+	int64 kept_in;   /* the table in which nodes can keep the index as a pending one, or 0 */
+} ConcurrentDrop;
+
+/* A trial would wait for the table's writers, so the checks are made here. */
 static bool
 drop_concurrently(PaxosUtility *u, void *arg)
 {
 	DropStmt *stmt = castNode(DropStmt, u->pstmt->utilityStmt);
-	bool *has_waited = arg;
+	ConcurrentDrop *drop = arg;
 	PaxosDdlOp op;
 	Oid index;
 	Oid table;
 
+	drop->kept_in = 0;
 	paxos_ddl_begin_statement(u, "DROP INDEX on a consensus table");
 	table = lock_index(makeRangeVarFromNameList(linitial(stmt->objects)), &index);
 	if (!OidIsValid(table))
@@ -451,12 +458,14 @@ drop_concurrently(PaxosUtility *u, void *arg)
 	UnlockRelationOid(table, AccessShareLock);
 	if (u->qc)
 		SetQueryCompletion(u->qc, CMDTAG_DROP_INDEX, 0);
-	if (!*has_waited && paxos_concurrently_possible())
+	if (!drop->has_waited && paxos_concurrently_possible())
 	{
 		paxos_await_lockers(op.table_ids[0]);
-		*has_waited = true;
+		drop->has_waited = true;
 		return false; /* anything may have changed meanwhile */
 	}
+	if ((op.flags & PAXOS_DDL_BESIDE) != 0)
+		drop->kept_in = op.table_ids[0];
 	return paxos_concurrently_submit(&op);
 }
 
@@ -508,11 +517,27 @@ drop_indexes(PaxosUtility *u, void *arg)
 	return true;
 }
 
+/* In PostgreSQL, users drop the invalid index that a failed statement has left.  A transaction could keep the learner from it. */
+static bool
+drop_leftover(const PaxosUtility *u, const DropStmt *stmt)
+{
+	Oid index = RangeVarGetRelid(makeRangeVarFromNameList(linitial(stmt->objects)), NoLock, true);
+
+	if (list_length(stmt->objects) > 1 || XactReadOnly || u->follows_writes ||
+		!paxos_index_is_pending(index) ||
+		IsInTransactionBlock(u->context == PROCESS_UTILITY_TOPLEVEL))
+		return false;
+	paxos_ddl_check_may_drop(index, OBJECT_INDEX);
+	return paxos_concurrently_await_leftover(index);
+}
+
 void
 paxos_ddl_drop_index(PaxosUtility *u, DropStmt *stmt)
 {
-	bool has_waited = false;
+	ConcurrentDrop drop = {0};
 
+	if (drop_leftover(u, stmt))
+		return;
 	if (!stmt->concurrent)
 	{
 		paxos_ddl_until_done(u, drop_indexes, NULL);
@@ -526,5 +551,7 @@ paxos_ddl_drop_index(PaxosUtility *u, DropStmt *stmt)
 	if (stmt->behavior == DROP_CASCADE)
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("DROP INDEX CONCURRENTLY does not support CASCADE")));
-	paxos_concurrently_until_done(u, drop_concurrently, &has_waited);
+	paxos_concurrently_until_done(u, drop_concurrently, &drop);
+	if (drop.kept_in != 0)
+		paxos_concurrently_await_drop(drop.kept_in);
 }

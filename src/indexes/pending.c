@@ -179,6 +179,21 @@ paxos_pending_indexes(void)
 }
 
 bool
+paxos_table_has_pending_index(Oid table)
+{
+	List *indexes = add_pending_of_table(NIL, table);
+	ListCell *lc;
+
+	/* The learner drops only what it finds by a mark. */
+	foreach (lc, indexes != NIL ? marked_indexes() : NIL)
+	{
+		if (list_member_oid(indexes, lfirst_oid(lc)))
+			return true;
+	}
+	return false;
+}
+
+bool
 paxos_pending_is_complete(Oid index)
 {
 	const char *name = get_rel_name(index);

@@ -27,6 +27,9 @@ extern void paxos_refuse_pending_index(Oid relid);
 /* The OIDs of all of them.  Nothing is locked. */
 extern List *paxos_pending_indexes(void);
 
+/* Does the table have any? */
+extern bool paxos_table_has_pending_index(Oid table);
+
 /* Has a builder finished this one, so that CREATE INDEX may adopt it? */
 extern bool paxos_pending_is_complete(Oid index);
 

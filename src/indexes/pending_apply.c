@@ -327,6 +327,8 @@ paxos_pending_retire(const PaxosDdlOp *op, Oid table, Oid index)
 		(void) paxos_lock_for_apply(table, AccessExclusiveLock);
 		return false;
 	}
+	if (ConditionalLockRelationOid(table, AccessExclusiveLock))
+		return false;
 	(void) paxos_lock_for_apply(index, ShareUpdateExclusiveLock);
 	DeleteComments(index, RelationRelationId, 0);
 	if (get_index_isclustered(index))
@@ -385,6 +387,7 @@ begin_wait(Oid index, Oid table)
 {
 	Wait *wait = find_wait(index);
 	VirtualTransactionId *lockers;
+	px_usec listen_until = paxos_pending_is_complete(index) ? paxos_now_us() + LISTEN_US : 0;
 	MemoryContext caller;
 	LOCKTAG tag;
 	int n;
@@ -398,7 +401,7 @@ begin_wait(Oid index, Oid table)
 	if (wait == NULL)
 	{
 		wait = palloc(sizeof(Wait));
-		*wait = (Wait){.index = index, .listen_until = paxos_now_us() + LISTEN_US};
+		*wait = (Wait){.index = index, .listen_until = listen_until};
 		waits = lappend(waits, wait);
 	}
 	wait->lockers = memcpy(palloc(sizeof(*lockers) * n), lockers, sizeof(*lockers) * n);
@@ -510,6 +513,7 @@ paxos_pending_clean_up(void)
 		begin();
 		begin_wait(index, table);
 		commit();
+		looked_at = 0; /* a statement may be waiting for the next step */
 	}
 	else if (!look_again && waits != NIL)
 	{

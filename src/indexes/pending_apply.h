@@ -29,7 +29,7 @@ extern void paxos_pending_free_name(const char *name, Oid nsp);
 /* CREATE INDEX: if this node has built the index already, gives it its name and returns true. */
 extern bool paxos_pending_adopt(const PaxosDdlOp *op, Oid table, const char *name);
 
-/* DROP INDEX: if the command allows it, makes the index pending and returns true. */
+/* DROP INDEX: if the command allows it and the table is in use, makes the index pending and returns true. */
 extern bool paxos_pending_retire(const PaxosDdlOp *op, Oid table, Oid index);
 
 /* ---- between slots ---- */

@@ -2,8 +2,11 @@
  * await_lockers.c
  *	  Waiting for the transactions that use a table, on all nodes.
  *
- * DROP INDEX CONCURRENTLY does this as in PostgreSQL, but before its command, so that a cancel leaves the index as it
- * was.  No lock is requested, so nobody queues behind it.  Correctness does not depend on the wait, and a node that
+ * DROP INDEX CONCURRENTLY does this twice, as in PostgreSQL: before its command, so that a cancel leaves the index as it
+ * was, and after it.  Nodes keep the index for the transactions that have begun in between (indexes/pending.c), so the wait also
+ * lasts until the learner has dropped the table's pending indexes.
+ *
+ * No lock is requested, so nobody queues behind it.  The result of no command depends on the wait, and a node that
  * does not answer is left out.
  *
  * No state.
@@ -14,11 +17,15 @@
 #include "storage/lmgr.h"
 #include "storage/proc.h"
 #include "utils/guc.h"
+#include "utils/inval.h"
+#include "utils/snapmgr.h"
 
 #include "base/error.h"
 #include "base/shmem.h"
+#include "base/sleep.h"
 #include "deadlocks/session.h"
 #include "indexes/member_calls.h"
+#include "indexes/pending.h"
 #include "snapshot/sender_locks.h"
 #include "table_locks/await_lockers.h"
 #include "table_locks/bypass.h"
@@ -26,17 +33,45 @@
 
 PG_FUNCTION_INFO_V1(paxos_sql_await_lockers);
 
+#define LOOK_MS 10
+
+/* The learner of a node that has left the cluster drops nothing. */
+static bool
+has_pending_index(Oid table)
+{
+	AcceptInvalidationMessages();
+	return paxos_membership_here() == PAXOS_MEMBER && paxos_table_has_pending_index(table);
+}
+
+/* An index build would wait for the snapshot of the catalogs. */
+static void
+await_transactions(const LOCKTAG *tag)
+{
+	InvalidateCatalogSnapshot();
+	WaitForLockers(*tag, AccessExclusiveLock, false);
+}
+
 static void
 await_here(int64 table_id)
 {
 	Oid table = paxos_table_relid(table_id);
+	px_usec began = paxos_now_us();
 	LOCKTAG tag;
 
 	SET_LOCKTAG_RELATION(tag, MyDatabaseId, table);
 	if (!OidIsValid(table))
 		return;
 	paxos_sender_ask_for(table);
-	WaitForLockers(tag, AccessExclusiveLock, false);
+	await_transactions(&tag);
+	while (has_pending_index(table))
+	{
+		if (LockTimeout > 0 && paxos_now_us() > began + (px_usec) LockTimeout * 1000)
+			ereport(ERROR, (errcode(ERRCODE_LOCK_NOT_AVAILABLE),
+							errmsg("canceling statement due to lock timeout")));
+		paxos_wake_learner();
+		await_transactions(&tag);
+		PAXOS_SLEEP(LOOK_MS, "PaxosTableLock");
+	}
 }
 
 void

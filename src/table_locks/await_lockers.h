@@ -5,7 +5,7 @@
 #ifndef PAXOS_TABLE_LOCKS_AWAIT_LOCKERS_H
 #define PAXOS_TABLE_LOCKS_AWAIT_LOCKERS_H
 
-/* Returns when those that have it locked now have ended.  lock_timeout applies. */
+/* Returns when those that have it locked now have ended, and it has no pending index.  lock_timeout applies. */
 extern void paxos_await_lockers(int64 table_id);
 
 #endif /* PAXOS_TABLE_LOCKS_AWAIT_LOCKERS_H */

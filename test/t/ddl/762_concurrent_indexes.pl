@@ -29,6 +29,7 @@ sub start_held
 	$n2->poll_sql("SELECT count(*) = 1 FROM pg_stat_progress_create_index WHERE phase = 'waiting for old snapshots'");
 	$_->poll_sql("SELECT count(*) = 1 $pending AND indexrelid::regclass::text LIKE '%done'") for $n1, $n3;
 }
+sub leftovers { return join '', map { $_->sql("SELECT count(*) $pending") } @n; }
 sub finish { $old->query('ROLLBACK'); return $s->answer; }
 
 # Nothing is left behind, and the nodes have the same rows and these indexes, which are complete.
@@ -69,14 +70,17 @@ pass('DROP INDEX CONCURRENTLY waits for a transaction on another node');
 $n3->poll_sql("SELECT state = 'idle' AND query ~ 'await_lockers' FROM pg_stat_activity WHERE application_name = 'paxos_ext drop index'");
 $reader->query('SET enable_seqscan = off; PREPARE q AS SELECT count(*) FROM t WHERE b = -7; BEGIN; EXECUTE q');
 $writer->query('BEGIN; UPDATE t SET b = -7 WHERE id = 1');
-is(finish(), '', 'but not for those that begin later');
+$old->query('ROLLBACK');
+$_->poll_sql("SELECT count(*) = 1 $pending") for $n2, $n3;
 $c->await_equal;
 is($writer->query('COMMIT'), '', 'an open transaction commits');
-is($s->query('DROP INDEX CONCURRENTLY IF EXISTS t_b_idx') =~ s/\n.*//sr, 'NOTICE:  00000: index "t_b_idx" does not exist, skipping', 'it is gone');
+is($n1->sql(q{SELECT to_regclass('t_b_idx')}), '', 'the name is free');
 $_->poll_sql("SELECT count(*) = 0 $pending") for $n1, $n3;
 $c->await_equal;
 is($n2->sql("SELECT indisready AND NOT indisvalid $pending"), 't', 'it is maintained for a reader of the index');
+ok(!$s->answered, 'for whom the statement waits');
 is($reader->query('EXECUTE q; COMMIT'), 1, 'who finds a new row');
+is($s->answer . leftovers(), '000', 'when it returns, no node has the index');
 is($s->query('DROP INDEX CONCURRENTLY ua'), '', 'a unique index');
 settled('', 'both are gone');
 
@@ -84,7 +88,8 @@ settled('', 'both are gone');
 $n3->sql('UPDATE t SET a = 2 WHERE id = 3');
 $c->await_equal;
 like($s->query('CREATE UNIQUE INDEX CONCURRENTLY ua ON t (a)'), qr/23505: could not create unique index "ua".*\(a\)=\(2\)/s, 'an old duplicate');
-settled('', 'leaves nothing');
+is(leftovers(), '000', 'leaves nothing when it returns');
+settled('', 'on any node');
 $n3->sql('UPDATE t SET a = 3 WHERE id = 3');
 $c->await_equal;
 

@@ -143,8 +143,10 @@ $session->ask('DROP INDEX CONCURRENTLY w');
 $n1->poll_sql("SELECT wait_event_type IN ('Lock', 'Extension') AND now() > query_start + '0.5s' FROM pg_stat_activity WHERE pid = $session->{pid}");
 $later->query('BEGIN; TABLE t');
 $near->end;
-$session->answer;
-is($n1->sql("SELECT count(*) $pending"), 1, 'a node keeps a clustered index for a reader');
+$n1->poll_sql("SELECT count(*) = 1 $pending");
+pass('a node keeps a clustered index for a reader');
 ok(eval { PaxosSchema::resync($c, $n2); 1 }, 'its snapshot can be loaded');
+$later->end;
+$session->answer;
 
 done_testing();
