@@ -63,6 +63,7 @@
 #include "learner/learner.h"
 #include "learner/slots.h"
 #include "learner/state.h"
+#include "learner/temporary.h"
 #include "parallel_apply/leader.h"
 #include "replicated/parts.h"
 #include "roles/witness.h"
@@ -378,6 +379,7 @@ load_snapshot(const px_acceptor *a)
 							  psprintf("could not load a snapshot: %s%s%s", edata->message,
 									   edata->hint != NULL ? " " : "",
 									   edata->hint != NULL ? edata->hint : ""));
+		paxos_learner_clear_temporary(edata, 0);
 		FreeErrorData(edata);
 	}
 	PG_END_TRY();

@@ -68,6 +68,7 @@
 #include "learner/failure.h"
 #include "learner/slots.h"
 #include "learner/state.h"
+#include "learner/temporary.h"
 #include "logical/decoding.h"
 #include "parallel_apply/leader.h"
 #include "reads/staleness.h"
@@ -730,6 +731,7 @@ paxos_learner_apply(px_slot chosen)
 				paxos_learner_trouble(
 					first, edata->hint == NULL ? edata->message
 											   : psprintf("%s (%s)", edata->message, edata->hint));
+				paxos_learner_clear_temporary(edata, first);
 				MemoryContextSwitchTo(TopMemoryContext);
 			}
 			paxos_learner.identity_seen = 0; /* was the extension dropped? */

@@ -65,6 +65,7 @@
 #include "ddl/apply/object.h"
 #include "ddl/apply/statement.h"
 #include "ddl/apply/target_schema.h"
+#include "ddl/apply/temporary_schema.h"
 #include "ddl/apply/trigger.h"
 #include "ddl/bindings/binding.h"
 #include "ddl/bindings/impostor.h"
@@ -872,6 +873,8 @@ paxos_ddl_apply(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxos
 	paxos_ordered_seed = paxos_ordered_seed_of(op);
 	events = paxos_drop_events_begin(op);
 	current = op;
+	if (paxos_applying)
+		paxos_temporary_note_command(op, at_slot);
 	if (paxos_applying)
 		paxos_impostors_begin(op);
 	if (paxos_applying && paxos_version_of_statement() >= PAXOS_VERSION_1_2)

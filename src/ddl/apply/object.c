@@ -1108,7 +1108,7 @@ drop(const PaxosDdlOp *op, bool checking)
 		if (!checking)
 		{
 			lock(&object);
-			if (paxos_object_is_sequence(&object))
+			if (paxos_applying || paxos_object_is_sequence(&object))
 				paxos_drop_temporary_views(&object);
 			changes = lappend(changes, paxos_loadable_change(op, &object));
 		}
