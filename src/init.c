@@ -28,6 +28,7 @@
 #include "ddl/bindings/explicit_operators.h"
 #include "deadlocks/session.h"
 #include "deadlocks/wait_exchange.h"
+#include "drain/admission.h"
 #include "drain/clients.h"
 #include "drain/state.h"
 #include "feed/change_wait.h"
@@ -57,6 +58,7 @@
 #include "proposer/member_version.h"
 #include "reads/read_consistency.h"
 #include "reads/read_lease.h"
+#include "replicated/closed.h"
 #include "replicated/history.h"
 #include "replicated/turn.h"
 #include "replicated/watermark.h"
@@ -149,6 +151,7 @@ shmem_request(void)
 	RequestAddinShmemSpace(paxos_deadlock_shmem_size());
 	RequestAddinShmemSpace(paxos_watchdog_shmem_size());
 	RequestAddinShmemSpace(paxos_hold_off_shmem_size());
+	RequestAddinShmemSpace(paxos_mark_shmem_size());
 	for (int i = 0; i < paxos_n_clusters; i++)
 	{
 		RequestAddinShmemSpace(paxos_queue_shmem_size());
@@ -209,6 +212,7 @@ attach(void)
 	paxos_deadlock_shmem_init();
 	paxos_watchdog_shmem_init();
 	paxos_hold_off_shmem_init();
+	paxos_mark_shmem_init();
 	paxos_wait_exchange_shmem_init();
 	paxos_counter_shmem_init();
 	paxos_journal_shmem_init();
@@ -431,6 +435,14 @@ define_settings(void)
 							 "Tells clients that a node which cannot write is read-only.",
 							 "A client that has a list of hosts then passes over the node.",
 							 &paxos_report_read_only, false, PGC_USERSET, 0, NULL, NULL, NULL);
+	DefineCustomBoolVariable(
+		PAXOS_CLOSED_SETTING, "Whether this server refuses the clients of the database.",
+		"It is set for a replicated database unless this server is a member that has the data.",
+		&paxos_closed_setting, false, PGC_SUSET, 0, NULL, NULL, paxos_show_closed);
+	DefineCustomBoolVariable("paxos.refuse_superusers",
+							 "Whether a closed database refuses superusers from the network.",
+							 "Nodes and paxosctl are still admitted.", &paxos_refuse_superusers,
+							 false, PGC_SIGHUP, 0, NULL, NULL, NULL);
 
 	DefineCustomIntVariable("paxos.max_sessions",
 							"Maximum number of leases (sessions) on this node.",

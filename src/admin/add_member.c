@@ -22,6 +22,7 @@
 #include "postgres.h"
 
 #include "utils/builtins.h"
+#include "utils/guc.h"
 #include "utils/snapmgr.h"
 
 #include "acceptor/caller.h"
@@ -39,6 +40,8 @@
 #include "base/sql_function.h"
 #include "base/version.h"
 #include "net/connection.h"
+#include "replicated/closed.h"
+#include "replicated/database.h"
 #include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_add_member);
@@ -47,6 +50,12 @@ PG_FUNCTION_INFO_V1(paxos_sql_readmit);
 
 /* How long a member is waited for that says whether it is at work. */
 #define PATIENCE_MS 10000
+
+/*
+ * Set in the session that calls paxos.join_record() if the database is replicated.  An argument would need both nodes to have
+ * updated the extension.
+ */
+#define JOINS_REPLICATED "paxos_join.replicated"
 
 /* paxos.join_record(cluster, node, slot, configuration): who this node will be. */
 Datum
@@ -93,6 +102,8 @@ paxos_join_record(PG_FUNCTION_ARGS)
 	paxos_identity_adopt(&row);
 	paxos_node_row_write(&row);
 	paxos_configuration_write((px_slot) position, 0, value, false);
+	if (GetConfigOption(JOINS_REPLICATED, true, false) != NULL)
+		paxos_set_closed(true);
 	PopActiveSnapshot();
 	paxos_commit_locally();
 	paxos_node_reload_at_commit();
@@ -154,6 +165,9 @@ introduce(const PaxosMemberList *members, const PaxosMember *newcomer)
 		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 						errmsg("the configuration was changed concurrently"),
 						errhint("Check paxos.members, and repeat the call.")));
+	if (paxos_database_replicated())
+		PQclear(paxos_form_ask(fresh, "record the new member", "SET " JOINS_REPLICATED " = on", 0,
+							   NULL, PAXOS_FORM_TIMEOUT_MS, NULL));
 	{
 		const char *params[] = {cluster, psprintf("%u", newcomer->node),
 								psprintf(UINT64_FORMAT, c.slot), paxos_bytea_text(c.value)};

@@ -34,6 +34,7 @@
 #include "base/sql_function.h"
 #include "base/version.h"
 #include "net/connection.h"
+#include "replicated/closed.h"
 #include "roles/replicated.h"
 
 PG_FUNCTION_INFO_V1(paxos_form_lock);
@@ -383,6 +384,7 @@ paxos_form_begin(PG_FUNCTION_ARGS)
 	{
 		row.begun = true;
 		paxos_node_row_write(&row);
+		paxos_set_closed(false);
 		paxos_commit_locally();
 		paxos_node_reload_at_commit();
 	}

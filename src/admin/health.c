@@ -32,6 +32,7 @@
 #include "base/sql_function.h"
 #include "drain/state.h"
 #include "reads/staleness.h"
+#include "replicated/closed.h"
 #include "session/fitness.h"
 #include "session/wait.h"
 
@@ -78,6 +79,8 @@ why_no_member(void)
 		return psprintf("The node is in %s of this server.", paxos_databases_text());
 	if (paxos_witness)
 		return "This node is a witness.";
+	if (paxos_is_closed())
+		return "This node does not have the data yet.";
 	if (paxos_is_draining())
 		return "This node is draining.";
 	if (paxos_alarm_highest(PAXOS_ALARM_DIVERGENCE) != 0)

@@ -65,6 +65,7 @@
 #include "logical/subscribed.h"
 #include "net/connection.h"
 #include "privileges/acl.h"
+#include "replicated/closed.h"
 #include "replicated/database.h"
 #include "replicated/own_table.h"
 #include "roles/replicated.h"
@@ -276,6 +277,10 @@ clear_tables(Purpose purpose)
 	GetUserIdAndSecContext(&user, &security);
 	SetUserIdAndSecContext(BOOTSTRAP_SUPERUSERID, security | SECURITY_LOCAL_USERID_CHANGE);
 	SPI_connect();
+	if (purpose == DETACH)
+		paxos_set_closed(false);
+	else
+		paxos_close_if_replicated();
 	paxos_becoming_give_up_all();
 	if (purpose == DETACH)
 		make_replicated_local();

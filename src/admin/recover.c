@@ -49,6 +49,7 @@
 #include "base/stand_aside.h"
 #include "ddl/trial/trial.h"
 #include "feed/catalog.h"
+#include "replicated/closed.h"
 #include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_recover_from_majority_loss);
@@ -239,6 +240,8 @@ paxos_recover_from_majority_loss(PG_FUNCTION_ARGS)
 	row.removed = false;
 	paxos_identity_adopt(&row);
 	paxos_node_row_write(&row);
+	if (applied > 0)
+		paxos_set_closed(false);
 	PopActiveSnapshot();
 	paxos_commit_locally();
 	paxos_node_reload_at_commit();

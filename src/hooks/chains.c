@@ -33,8 +33,8 @@
 #include "ddl/origin/events.h"
 #include "ddl/trial/effect.h"
 #include "deadlocks/session.h"
+#include "drain/admission.h"
 #include "drain/clients.h"
-#include "drain/joining.h"
 #include "feed/owner_rows.h"
 #include "gate/index_function.h"
 #include "gate/inlining.h"
@@ -64,6 +64,7 @@
 #include "reads/definitions.h"
 #include "reads/read_consistency.h"
 #include "reads/read_only_report.h"
+#include "replicated/closed.h"
 #include "roles/other_database.h"
 #include "row_locks/access_method.h"
 #include "schedulers/partman.h"
@@ -105,6 +106,7 @@ before_handlers(void)
 	if (paxos_n_clusters > 1)
 		paxos_cluster_choose();
 	paxos_drain_before_statement();
+	paxos_admission_before_statement();
 	paxos_database_defaults_update();
 }
 
@@ -327,6 +329,7 @@ static PaxosAccessHandler *const change_chain[] = {
 	paxos_own_access_check_trigger,
 	paxos_explicit_operators_access,
 	paxos_journal_drop_access,
+	paxos_mark_access,
 	paxos_cascade_access,
 
 	paxos_effect_access,
@@ -386,7 +389,7 @@ authenticated(Port *port, int status)
 	if (previous.authenticated != NULL)
 		previous.authenticated(port, status);
 	paxos_cancel_note_client();
-	paxos_refuse_until_joined(port, status);
+	paxos_admission_at_login(port, status);
 	if (status != STATUS_OK)
 		return;
 	paxos_reserve_admit(port);

@@ -35,12 +35,14 @@
 
 #include "base/compat.h"
 #include "ddl/origin/propagate.h"
+#include "drain/admission.h"
 #include "drain/clients.h"
 #include "hooks/client_message.h"
 #include "leases/connection_lock.h"
 #include "net/client_input.h"
 #include "reads/read_only_report.h"
 #include "reads/transparent_read.h"
+#include "replicated/closed.h"
 
 static const PQcommMethods *to_client = NULL; /* PostgreSQL's */
 static PQcommMethods watching;                /* the same, with ours in front */
@@ -232,10 +234,14 @@ flush(void)
 	return result;
 }
 
-/* The first commit of a process is that of its login, before anything else has replaced the table. */
 static void
 at_transaction_end(XactEvent event, void *arg)
 {
+	/* In this order, or the transaction that closes a database would be refused itself. */
+	paxos_admission_at_transaction_end(event);
+	paxos_mark_at_transaction_end(event);
+
+	/* The first commit of a process is that of its login, before anything else has replaced the table. */
 	if (event != XACT_EVENT_COMMIT || MyBackendType != B_BACKEND || to_client != NULL)
 		return;
 	to_client = PqCommMethods;

@@ -65,6 +65,7 @@
 #include "learner/state.h"
 #include "learner/temporary.h"
 #include "parallel_apply/leader.h"
+#include "replicated/closed.h"
 #include "replicated/parts.h"
 #include "roles/witness.h"
 #include "session/missed_ddl.h"
@@ -184,7 +185,10 @@ look_around(void)
 
 		StartTransactionCommand();
 		PushActiveSnapshot(GetTransactionSnapshot());
+		paxos_mark_load();
 		now = paxos_node_load();
+		if (now == PAXOS_REMOVED)
+			paxos_close_if_replicated();
 		PopActiveSnapshot();
 		CommitTransactionCommand();
 

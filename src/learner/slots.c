@@ -72,6 +72,8 @@
 #include "logical/decoding.h"
 #include "parallel_apply/leader.h"
 #include "reads/staleness.h"
+#include "replicated/closed.h"
+#include "replicated/database.h"
 #include "replicated/history.h"
 #include "replicated/parts.h"
 #include "replicated/request.h"
@@ -799,6 +801,12 @@ paxos_learner_load(void)
 	paxos_learner.other_kind =
 		now.applied > 0 && paxos_witness != (now.digest == PAXOS_DIGEST_OF_WITNESS);
 	paxos_learner.newcomer = paxos_snapshot_needed() || paxos_learner.other_kind;
+
+	/* Before the watermark is published: who sees that this node has the data finds it open. */
+	if (paxos_learner.newcomer)
+		paxos_close_if_replicated();
+	else
+		paxos_set_closed(paxos_witness && paxos_database_replicated());
 	PopActiveSnapshot();
 	(void) GetCurrentTransactionId(); /* or there would be nothing to flush */
 	ForceSyncCommit();

@@ -6,7 +6,7 @@
  * Clients ask in two ways.  libpq looks at the value of default_transaction_read_only that is reported at
  * login.  pgJDBC and older versions of libpq run SHOW transaction_read_only.  Both get "on" from a node
  * that is unavailable (reads/availability.c), is unfit or has diverged.  During an election the answer waits for
- * the outcome, because every node would have to say "on".  A node that is draining says "on" regardless of the setting.
+ * the outcome, because every node would have to say "on".  A node that is draining or closed says "on" regardless of the setting.
  *
  * Only the answers change.  No transaction is made read-only, so nothing fails with 25006, the functions
  * that repair a node work, and a connection can write as soon as its node can.  A client that was told
@@ -27,6 +27,7 @@
 #include "drain/state.h"
 #include "reads/availability.h"
 #include "reads/read_only_report.h"
+#include "replicated/closed.h"
 #include "session/fitness.h"
 
 static bool logged_in = false;
@@ -38,11 +39,17 @@ has_diverged(void)
 	return paxos_alarm_highest(PAXOS_ALARM_DIVERGENCE) != 0;
 }
 
+static bool
+turns_clients_away(void)
+{
+	return paxos_is_draining() || paxos_is_closed();
+}
+
 /* The read index proves that a leader with a majority can be reached. */
 static bool
 must_say_read_only(void)
 {
-	if (paxos_is_draining())
+	if (turns_clients_away())
 		return paxos_serves_client();
 	return paxos_report_read_only && paxos_serves_client() &&
 		   (has_diverged() || !paxos_try_catch_up() || !paxos_try_become_fit());
@@ -71,7 +78,7 @@ paxos_read_only_report(void)
 		if (reported_on)
 			send_parameter_status(true);
 	}
-	else if (reported_on && !paxos_is_draining() &&
+	else if (reported_on && !turns_clients_away() &&
 			 (!paxos_report_read_only ||
 			  (paxos_looks_available() && paxos_is_fit(paxos_shared->node_id) && !has_diverged())))
 	{

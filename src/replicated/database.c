@@ -31,6 +31,7 @@
 #include "base/shmem.h"
 #include "base/version.h"
 #include "core/px_table.h"
+#include "replicated/closed.h"
 #include "replicated/database.h"
 #include "roles/replicated.h"
 #include "tables/table.h"
@@ -205,5 +206,8 @@ paxos_database_apply_on_witness(const char *bytes, Size len, px_slot slot)
 	if (len <= MAX_COMMAND_BYTES && !paxos_command_says_keyed(bytes, len) &&
 		paxos_command_decode(bytes, len, &command) && command.kind == PAXOS_COMMAND_DDL &&
 		command.u.ddl.kind == PAXOS_DDL_REPLICATE)
+	{
 		paxos_database_apply(&command.u.ddl, slot);
+		paxos_set_closed(paxos_database_replicated());
+	}
 }

@@ -13,6 +13,7 @@
  */
 #include "postgres.h"
 
+#include "access/xact.h"
 #include "miscadmin.h"
 #include "storage/latch.h"
 #include "storage/ipc.h"
@@ -59,6 +60,8 @@ extern bool pq_check_connection(void);
 #define MOST_URGENT_BYTES 16384
 
 bool paxos_command_decided = false;
+
+static TimestampTz sent_in = 0; /* work_began_at() of the last command */
 
 static uint32 command_event = 0;
 
@@ -559,6 +562,19 @@ wait_for_memory(Size len, Submitted what, px_usec *deadline)
 	CHECK_FOR_INTERRUPTS();
 }
 
+/* A procedure can have many transactions in one statement. */
+static TimestampTz
+work_began_at(void)
+{
+	return Max(GetCurrentStatementStartTimestamp(), GetCurrentTransactionStartTimestamp());
+}
+
+bool
+paxos_statement_has_sent(void)
+{
+	return sent_in == work_began_at();
+}
+
 /* Put a command into this session's cell, for the proposer. */
 static void
 enqueue(const char *command, Size len, Submitted what, bool urgent)
@@ -594,6 +610,7 @@ enqueue(const char *command, Size len, Submitted what, bool urgent)
 	if (packed != command)
 		pfree(unconstify(char *, packed));
 
+	sent_in = work_began_at();
 	LWLockAcquire(paxos_queue_lock, LW_EXCLUSIVE);
 	cell->generation++;
 	cell->len = len;

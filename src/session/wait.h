@@ -80,6 +80,9 @@ extern bool paxos_submit_and_leave(const char *command, Size len, bool decided);
 /* Is that command still waiting for the proposer? */
 extern bool paxos_submit_is_queued(void);
 
+/* Has the client's current message queued a command in the current transaction? */
+extern bool paxos_statement_has_sent(void);
+
 /* 57P03 if this node cannot apply the log. */
 extern void paxos_refuse_if_stuck(void);
 

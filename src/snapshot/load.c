@@ -95,6 +95,7 @@
 #include "logical/slots.h"
 #include "logical/subscribed.h"
 #include "privileges/snapshot.h"
+#include "replicated/closed.h"
 #include "replicated/database.h"
 #include "replicated/own_table.h"
 #include "replicated/watermark.h"
@@ -792,6 +793,19 @@ paxos_snapshot_add(px_slot slot)
 	AtEOXact_GUC(true, nest_level);
 }
 
+/* The database can have become replicated since this node was added.  The current transaction has done nothing yet. */
+static void
+close_if_empty(MemoryContext cxt)
+{
+	PushActiveSnapshot(GetTransactionSnapshot());
+	if (paxos_node_applied() == 0)
+		paxos_set_closed(true);
+	PopActiveSnapshot();
+	CommitTransactionCommand();
+	StartTransactionCommand();
+	MemoryContextSwitchTo(cxt);
+}
+
 /* Everything, in one transaction. */
 static void
 load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
@@ -821,6 +835,8 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 		objects = NIL;
 		state_of_witness(state);
 	}
+	if (roles_of(parts) != NULL)
+		close_if_empty(cxt);
 	paxos_progress_copying(from->node, state->applied, list_length(parts), bytes_expected);
 	ereport(LOG, (errmsg("paxos learner: loading a snapshot of slot " UINT64_FORMAT " from node %s",
 						 state->applied, from->name)));

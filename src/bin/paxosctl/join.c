@@ -174,6 +174,16 @@ is_added(const char *state)
 			   PARAMETERS(id, node_conninfo(preparation.address, preparation.database))) != NULL;
 }
 
+/* If the token's role may not ask, the database is closed when the node is added. */
+static bool
+database_is_replicated(void)
+{
+	const char *sql =
+		format("SELECT %s.paxos_database_is_replicated() AS it_is", quote_name(preparation.schema));
+
+	return field_is_true(try_query(sponsor.conn, sql, NO_PARAMETERS), 0, "it_is");
+}
+
 /* ---- steps ---- */
 
 static void
@@ -282,6 +292,7 @@ plan_join(const char *state)
 			 "Use --address to give a name or IP address that all members can reach.",
 			 "other machines cannot reach this server at %s", address_text(p->address));
 	added = is_added(state);
+	p->closes = !is_in_cluster(state) && database_is_replicated();
 	if (!added)
 		check_address_is_free();
 	if (!is_in_cluster(state) && equal(server.database, p->database))

@@ -4,6 +4,7 @@
  *
  * Both drop this node's consensus tables.  They do that without --force only if a working cluster has the data.
  */
+#include "closed.h"
 #include "cluster.h"
 #include "commands.h"
 #include "drain.h"
@@ -154,6 +155,7 @@ command_leave(void)
 	/* Also if an interrupted run has done all the rest. */
 	(void) undrain_node(server.conn);
 	note("This server is in no cluster.  It can join one with \"paxosctl join\".");
+	note_if_closed();
 }
 
 static void

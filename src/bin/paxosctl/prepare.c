@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "certificate.h"
+#include "closed.h"
 #include "configuration.h"
 #include "files.h"
 #include "options.h"
@@ -221,6 +222,7 @@ reload_step(const void *argument)
 	if (planned_for != NULL && !equal(planned_for, database_state()))
 		fail(EXIT_ERROR, NULL, "Check who has done that, then repeat this command.",
 			 "database \"%s\" or its extension has been replaced meanwhile", p->database);
+	finish_closing();
 	reload_and_verify(p->address);
 }
 
@@ -317,6 +319,8 @@ plan_preparation(const Preparation *p)
 	if (!has_database)
 		plan_add(database_step, p, "create database \"%s\" with %s", p->database,
 				 p->database_options);
+	if (p->closes)
+		plan_closing(p->database);
 	if (!is_container() && plan_configuration(p->address, p->database))
 	{
 		check_library_loads();

@@ -2,9 +2,9 @@
  * stage.c
  *	  How far "run" has come with a volume.
  *
- * Until the last stage, the server refuses clients from the network (drain/joining.c).  The transactions of
- * local ones are read-only by default, so that none leaves rows in a database that is going to be replaced.
- * The stage and that setting change atomically, because they are in one file.  It is postgresql.auto.conf,
+ * Until the last stage, the server is closed (drain/admission.c).  The transactions of
+ * local superusers are read-only by default, so that none leaves rows in a database that is going to be replaced.
+ * The stage and these settings change atomically, because they are in one file.  It is postgresql.auto.conf,
  * which the server reads wherever its other settings are.
  */
 #include <string.h>
@@ -14,6 +14,7 @@
 #include "text.h"
 
 #define SETTINGS_FILE "postgresql.auto.conf"
+#define CLOSED_SETTING "paxos.closed"
 #define READ_ONLY_SETTING "default_transaction_read_only"
 
 const char *
@@ -53,10 +54,11 @@ write_stage(Stage stage)
 	for (const char *line; (line = strsep(&rest, "\n")) != NULL;)
 	{
 		if (line[0] != '\0' && !starts_with(line, STAGE_SETTING " ") &&
-			!starts_with(line, READ_ONLY_SETTING " "))
+			!starts_with(line, CLOSED_SETTING " ") && !starts_with(line, READ_ONLY_SETTING " "))
 			append(&text, "%s\n", line);
 	}
 	if (stage != STAGE_OPEN)
-		append(&text, READ_ONLY_SETTING " = 'on'\n%s", stage_line(stage));
+		append(&text, CLOSED_SETTING " = 'on'\n" READ_ONLY_SETTING " = 'on'\n%s",
+			   stage_line(stage));
 	write_file(SETTINGS_FILE, contents(&text));
 }

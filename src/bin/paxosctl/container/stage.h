@@ -5,7 +5,7 @@
 #ifndef PAXOSCTL_STAGE_H
 #define PAXOSCTL_STAGE_H
 
-/* The server, its peers and the probes read the stage's name from this setting.  It is empty or missing for STAGE_OPEN. */
+/* The peers and the probes read the stage's name from this setting.  It is empty or missing for STAGE_OPEN. */
 #define STAGE_SETTING "paxosctl.stage"
 
 typedef enum Stage

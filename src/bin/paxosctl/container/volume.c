@@ -236,6 +236,8 @@ prepare_volume(void)
 
 	if (is_empty || (read_stage() == STAGE_OPEN && !exists(AUTHORITY_CERTIFICATE_FILE)))
 		write_stage(is_empty ? STAGE_NEW : STAGE_EXISTING);
+	else if (read_stage() != STAGE_OPEN)
+		write_stage(read_stage()); /* version 1.3 has written fewer settings */
 	remove_file(INITIALIZING_FILE);
 
 	if (read_stage() > STAGE_EXISTING)
@@ -274,6 +276,7 @@ server_command(void)
 	add_setting(&command, "shared_preload_libraries",
 				libraries_with_extension(users_setting("shared_preload_libraries")));
 	add_setting(&command, "paxos.database", database_setting(container.database));
+	add_setting(&command, "paxos.refuse_superusers", "on");
 	add_setting(&command, PEERS_SETTING, container.peers_text);
 	add_setting(&command, "port", format("%d", container.self->port));
 	if (equal(users_setting("listen_addresses"), "localhost"))

@@ -1,0 +1,69 @@
+/*
+ * closed.c
+ *	  Keeping clients out of a replicated database whose data this server lacks.
+ *
+ * The library enforces the mark, and removes it when the data has arrived (replicated/closed.c).  "join" sets it earlier than
+ * the library could.  Until the restart that loads the library, the database is read-only instead, so that
+ * clients with a list of hosts skip it.
+ */
+#include "closed.h"
+#include "plan.h"
+#include "report.h"
+#include "server.h"
+
+#define CLOSED_SETTING "paxos.closed"
+#define READ_ONLY_SETTING "default_transaction_read_only"
+
+/* By this spelling, a later run tells its value from an administrator's. */
+#define OUR_TRUE "ye"
+
+/* NULL if the current database does not set it. */
+static const char *
+value_for_database(const char *name)
+{
+	return query_value(
+		server.conn,
+		"SELECT split_part(entry, '=', 2) FROM pg_db_role_setting, unnest(setconfig) entry, pg_database d"
+		" WHERE (setdatabase, setrole, datname) = (d.oid, 0, current_database()) AND split_part(entry, '=', 1) = $1",
+		PARAMETERS(name));
+}
+
+static void
+close_step(const void *database)
+{
+	const char *name = quote_name(database);
+
+	execute(server.conn, "ALTER DATABASE %s SET " CLOSED_SETTING " = on", name);
+	if (!library_is_loaded() && value_for_database(READ_ONLY_SETTING) == NULL)
+		execute(server.conn, "ALTER DATABASE %s SET " READ_ONLY_SETTING " = " OUR_TRUE, name);
+}
+
+/* The server may still run the library of 1.3. */
+void
+plan_closing(const char *database)
+{
+	if (!library_is_loaded() || server_setting(CLOSED_SETTING) != NULL)
+		plan_add(close_step, database, "close database \"%s\" to clients until it has the data%s",
+				 database, library_is_loaded() ? "" : " (until the restart, make it read-only)");
+}
+
+void
+finish_closing(void)
+{
+	if (equal(value_for_database(READ_ONLY_SETTING), OUR_TRUE))
+		execute(server.conn, "ALTER DATABASE %s RESET " READ_ONLY_SETTING,
+				quote_name(server.database));
+}
+
+void
+note_if_closed(void)
+{
+	if (value_for_database(CLOSED_SETTING) == NULL)
+		return;
+	note("Until then, database \"%s\" is closed to clients.  To use it as a local database, remove "
+		 "this server from their lists of hosts, and run: %s",
+		 server.database,
+		 psql_command(
+			 server_setting("port"), server.database,
+			 format("ALTER DATABASE %s RESET " CLOSED_SETTING, quote_name(server.database))));
+}

@@ -1,0 +1,174 @@
+/*
+ * admission.c
+ *	  The clients of a closed database (replicated/closed.c): they get 57P03, on which libpq tries the next host of its list.
+ *
+ * A client is checked at its login, before each statement, and before it commits a change.  The last check is for a
+ * statement that was running when the database was closed, and for the large-object calls of libpq, which pass no other hook.
+ *
+ * Superusers and the nodes' role operate the server.  Members of pg_monitor can watch it, but commit no change.  They are all
+ * told that the node is read-only (reads/read_only_report.c).  With paxos.refuse_superusers, the network admits only
+ * nodes and paxosctl.
+ *
+ * "paxosctl run" sets paxos.closed in a configuration file, because it must close the server before there is a database, and
+ * until a majority of the peers votes.  That refuses logins to all databases.
+ *
+ * Invariant: 57P03 is never the answer to a statement that has sent a command, which may have taken effect.
+ *
+ * State: of this process.
+ */
+#include "postgres.h"
+
+#include "access/xlog.h"
+#include "catalog/pg_authid.h"
+#include "miscadmin.h"
+#include "storage/ipc.h"
+#include "utils/acl.h"
+
+#include "base/clusters.h"
+#include "base/own_objects.h"
+#include "base/settings.h"
+#include "base/shmem.h"
+#include "base/sleep.h"
+#include "drain/admission.h"
+#include "guard/reserve.h"
+#include "net/connection.h"
+#include "replicated/closed.h"
+#include "session/wait.h"
+
+#define START_POLL_MS 10
+
+typedef enum Access
+{
+	REFUSED,
+	WATCHES,
+	OPERATES
+} Access;
+
+bool paxos_refuse_superusers = false;
+
+static pg_atomic_uint64 *mark = NULL;          /* of a client's database, if that has a cluster */
+static uint64 known_open = PAXOS_MARK_UNKNOWN; /* a value of it that needs no further look */
+static bool is_logging_in = false;
+
+static bool
+claims_to_be_ours(void)
+{
+	return paxos_client_claims_node() || strcmp(paxos_client_application(), "paxosctl") == 0;
+}
+
+/* A superuser gains nothing by a false name.  The setting guards against mistakes. */
+static Access
+access_of(Oid role)
+{
+	bool is_local = MyProcPort->raddr.addr.ss_family == AF_UNIX;
+	bool only_ours = paxos_refuse_superusers && !is_local && !claims_to_be_ours();
+
+	if (superuser_arg(role))
+		return only_ours ? REFUSED : OPERATES;
+	if (paxos_role_belongs(role, get_role_oid(PAXOS_PEER_ROLE, true)))
+		return OPERATES;
+	return !only_ours && paxos_role_belongs(role, ROLE_PG_MONITOR) ? WATCHES : REFUSED;
+}
+
+static void
+refuse(bool failed_login)
+{
+	ereport(FATAL,
+			(errcode(ERRCODE_CANNOT_CONNECT_NOW),
+			 errmsg("database \"%s\" is closed on this server", MyProcPort->database_name),
+			 errdetail(
+				 "The server has not finished joining its cluster, has left it, or is a witness."),
+			 failed_login ? errdetail_log("Authentication has also failed for user \"%s\".",
+										  MyProcPort->user_name)
+						  : 0,
+			 errhint("Connect to another node.")));
+}
+
+/* The learner loads the mark as soon as the server accepts connections.  Without it, the end of the login decides. */
+static void
+await_mark(void)
+{
+	px_usec deadline = paxos_now_us() + (px_usec) paxos_connect_timeout_ms * 1000;
+
+	while (pg_atomic_read_u64(mark) == PAXOS_MARK_UNKNOWN && IsUnderPostmaster &&
+		   !IsBinaryUpgrade && !RecoveryInProgress() && paxos_now_us() < deadline)
+	{
+		PAXOS_SLEEP(START_POLL_MS, "PaxosStart");
+	}
+}
+
+/* Roles come with the data, so a client that fails to authenticate must try its next host, too. */
+void
+paxos_admission_at_login(const Port *port, int status)
+{
+	int cluster = paxos_cluster_find(port->database_name);
+	Oid role;
+
+	if (status == STATUS_EOF || port->database_name[0] == '\0')
+		return;
+	is_logging_in = true;
+	if (cluster >= 0)
+		mark = paxos_mark_of(cluster);
+	if (!paxos_closed_setting && (mark == NULL || pg_atomic_read_u64(mark) > PAXOS_MARK_CLOSED))
+		return;
+
+	/* Nodes and paxosctl report why their login has failed. */
+	role = status == STATUS_OK ? get_role_oid(port->user_name, true) : InvalidOid;
+	if (OidIsValid(role) ? access_of(role) != REFUSED : claims_to_be_ours())
+		return;
+	if (!paxos_closed_setting)
+		await_mark();
+	if (paxos_closed_setting || pg_atomic_read_u64(mark) == PAXOS_MARK_CLOSED)
+		refuse(status != STATUS_OK);
+}
+
+/* The session now has the settings of its database.  That also works on a standby, and if paxos.database does not name it. */
+static void
+finish_login(void)
+{
+	is_logging_in = false;
+	if (mark != NULL)
+		paxos_mark_load();
+	if (paxos_closed_setting && access_of(GetAuthenticatedUserId()) == REFUSED)
+		refuse(false);
+	if (mark != NULL && pg_atomic_read_u64(mark) != PAXOS_MARK_CLOSED)
+		known_open = pg_atomic_read_u64(mark);
+}
+
+/* A transaction that began before the database was opened has worked on the empty one. */
+static pg_noinline void
+check(Access needed)
+{
+	uint64 now = pg_atomic_read_u64(mark);
+
+	if (!IsTransactionState() || proc_exit_inprogress)
+		return;
+	if (now != PAXOS_MARK_CLOSED && (TimestampTz) now <= GetCurrentTransactionStartTimestamp())
+		known_open = now;
+	else if (!paxos_statement_has_sent() && access_of(GetAuthenticatedUserId()) < needed)
+		refuse(false);
+}
+
+static inline bool
+needs_check(void)
+{
+	return mark != NULL && pg_atomic_read_u64(mark) != known_open;
+}
+
+void
+paxos_admission_before_statement(void)
+{
+	if (unlikely(needs_check()))
+		check(WATCHES);
+}
+
+void
+paxos_admission_at_transaction_end(XactEvent event)
+{
+	if (event != XACT_EVENT_PRE_COMMIT && event != XACT_EVENT_PRE_PREPARE)
+		return;
+	if (unlikely(is_logging_in))
+		finish_login();
+	else if (unlikely(needs_check()) && TransactionIdIsValid(GetTopTransactionIdIfAny()))
+		check(OPERATES);
+}
