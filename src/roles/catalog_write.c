@@ -40,6 +40,7 @@
 #include "base/compat.h"
 #include "base/stand_aside.h"
 #include "core/px_base.h"
+#include "replicated/closed.h"
 #include "roles/catalog_write.h"
 #include "roles/change.h"
 #include "session/yield.h"
@@ -304,11 +305,26 @@ without_oversized(List *entries)
 	return entries;
 }
 
+/* The mark of a closed database belongs to this server, so neither a command nor a snapshot resets it. */
+static List *
+kept_by_reset(List *entries)
+{
+	ListCell *lc;
+
+	foreach (lc, entries)
+	{
+		if (paxos_setting_value(lfirst(lc), PAXOS_CLOSED_SETTING) == NULL)
+			entries = foreach_delete_current (entries, lc);
+	}
+	return entries;
+}
+
 void
 paxos_role_set_setting(Oid database, Oid role, const char *name, const char *value)
 {
 	HeapTuple row = row_to_change(paxos_key_of_settings(database, role));
-	List *old = name != NULL ? without_oversized(paxos_settings_of_row(row)) : NIL;
+	List *old = name != NULL ? without_oversized(paxos_settings_of_row(row))
+							 : kept_by_reset(paxos_settings_of_row(row));
 	Datum *entries = palloc_array(Datum, list_length(old) + 1);
 	char *entry = value != NULL ? psprintf("%s=%s", name, value) : NULL;
 	Datum values[Natts_pg_db_role_setting];
@@ -316,10 +332,13 @@ paxos_role_set_setting(Oid database, Oid role, const char *name, const char *val
 	int n = 0;
 	ListCell *lc;
 
+	if (name != NULL && pg_strcasecmp(name, PAXOS_CLOSED_SETTING) == 0)
+		return;
+
 	/* A setting keeps its position, as in PostgreSQL. */
 	foreach (lc, old)
 	{
-		if (paxos_setting_value(lfirst(lc), name) == NULL)
+		if (name == NULL || paxos_setting_value(lfirst(lc), name) == NULL)
 			entries[n++] = CStringGetTextDatum(lfirst(lc));
 		else if (entry != NULL)
 		{
