@@ -25,6 +25,7 @@ sub is_member
 }
 
 sub voters { return $db2->sql_after_barrier(q{SELECT string_agg(name, ' ' ORDER BY name) FROM paxos.members WHERE voter}) }
+sub is_closed { my ($n) = @_; return try_psql($n, 'app', 'SELECT 1', PGUSER => 'web', PGPASSWORD => 'any')->{err} =~ /is closed on this server/ }
 sub await_removed { my ($n) = @_; return $n->poll_sql(q{SELECT state = 'removed' FROM paxos.status}) }
 
 # ---- monitoring ----
@@ -49,6 +50,7 @@ $db3->sql('SET paxos.ddl = tables; CREATE TABLE ordinary AS SELECT 7 AS seven');
 $manual->run($_) for "db3, as root\npaxosctl leave", 'DROP EXTENSION', '/pg_upgrade"';
 $manual->take('pg_upgradecluster');    # 074_upgradecluster.pl carries it out
 is_member($db1, 'meanwhile');
+ok(is_closed($db3), 'the upgraded server keeps clients out');
 $manual->run($_) for 'paxosctl invite', 'join --address db3';
 is_member($db3, 'after pg_upgrade');
 is($db3->sql('TABLE ordinary'), 7, 'with its local table');
@@ -69,6 +71,8 @@ is(voters(), 'db2 db3', 'db4 is removed');
 await_removed($db4);
 $manual->run("db4, as root\npaxosctl leave");
 is($db4->sql('SELECT state FROM paxos.status'), 'no cluster', 'and has left');
+$manual->run('RESET paxos.closed');
+ok(!is_closed($db4), 'one command opens it');
 $manual->run($_) for 'paxosctl invite', 'join --address db4';
 is_member($db4, 'added again');
 

@@ -10,7 +10,16 @@ ctl_ok($n1, [ 'init', @here, qw(--dbname app --replicate-database --restart) ], 
 $c->{database} = 'app';
 $n1->sql('CREATE TABLE t (id serial PRIMARY KEY); INSERT INTO t DEFAULT VALUES');
 ctl_fails($n1, ['leave'], 1, qr/No other voter.*--force/s, 'the only member does not drop the only copy');
-join_cluster($_, invite($n1)) for $n2, $n3;
+join_cluster($n2, invite($n1));
+
+sub is_skipped { my ($n) = @_; return try_psql($n, 'app', 'SELECT 1', PGTARGETSESSIONATTRS => 'read-write')->{err} =~ /read-only/ }
+my $token = invite($n1);
+ctl_fails($n3, [ 'join', @here ], 3, qr/close database "app".*restart/s, 'a join stops before the restart', input => $token);
+ok(is_skipped($n3), 'clients skip the new database without the library');
+$n3->restart;
+like(try_psql($n3, 'app', 'SELECT 1', PGUSER => 'web', PGPASSWORD => 'any')->{err}, qr/is closed on this server/, 'and it is closed with it');
+join_cluster($n3, $token);
+ok(!is_skipped($n3), 'until it has the data');
 
 sub members { my ($n) = @_; return $n->sql_after_barrier('SELECT count(*) FILTER (WHERE voter) FROM paxos.members') }
 sub does_nothing { my ($n, @command) = @_; return unlike(ctl_ok($n, \@command, "@command is repeated")->{err}, qr/- (?:drop|make)/, 'and changes nothing') }
@@ -28,10 +37,13 @@ ctl_ok($n3, ['undrain'], 'undrain');
 # ---- the leader, which holds the sequence, leaves ----
 ctl_ok($n1, [qw(transfer node1)], 'transfer');
 like(ctl_ok($n1, [qw(leave --dry-run)], 'a dry run')->{err}, qr/drain.*remove member.*drop the consensus tables/s, 'lists the steps');
-ctl_ok($n1, ['leave'], 'leave');
+my ($opens) = ctl_ok($n1, ['leave'], 'leave')->{err} =~ /is closed to clients.* run: (.*)/;
 is(members($n2) . $n2->sql('INSERT INTO t DEFAULT VALUES RETURNING id'), '22', 'two members are left, and no number is skipped');
 is($n1->sql(q{SELECT to_regclass('t') IS NULL, state, (SELECT count(*) FROM paxos.alarms) FROM paxos.status}), 't|no cluster|0', 'the server is free');
 does_nothing($n1, 'leave');
+ok(is_skipped($n1), 'but clients skip it');
+finish_program(start_program($n1, [ 'sh', '-c', $opens ], env => { PGHOST => '127.0.0.1' }));
+ok(!is_skipped($n1), 'until the printed command is run');
 
 # ---- the only other member lacks data ----
 ctl_ok($n2, [qw(transfer node2)], 'transfer');

@@ -95,9 +95,9 @@ run($n1);
 says($n1, qr/waiting for 127.0.0.1:$n2->{port}: Connection refused/, 'a majority does not form a cluster without the last peer');
 PaxosCluster::poll('the third has started', sub { probe($n3, 'startup') == 0 });
 is(join(' ', map { probe($n1, $_) } qw(startup liveness readiness)), '0 0 5', '... and is alive, but not ready');
-like(sql($n1, 'TABLE item'), qr/FATAL:  this node has not finished joining/, '... and turns clients away');
+like(sql($n1, 'TABLE item'), qr/FATAL:  database "app" is closed on this server/, '... and turns clients away');
 like(finish_program(launch($n1, [ qw(psql -XAtw -c), 'SELECT 1', "host=127.0.0.1,127.0.0.1 port=$n3->{port},$n1->{port} user=unknown password=x" ]))->{err},
-	qr/not finished joining.*port $n1->{port} failed/s, '... to the next host of their list, even if it lacks their role');
+	qr/is closed on this server.*port $n1->{port} failed/s, '... to the next host of their list, even if it lacks their role');
 like(finish_program(launch($n1, [ qw(psql -X -U shop -d app -h), $n1->{dir}, '-p', $n1->{port}, '-c', 'DELETE FROM item' ]))->{err},
 	qr/read-only transaction/, '... and takes no writes from local ones');
 is(probe($n2, 'liveness'), 6, 'without a server, the liveness probe fails');
@@ -145,6 +145,8 @@ await_ready(@nodes);
 is(sql($n1, 'SELECT cluster_id, voters, node_id FROM paxos.status'), "$cluster|3|4", '... and then replaces itself');
 is(sql($n1, 'SELECT name FROM item ORDER BY id'), "seed\nsecond\nlast", '... with all data');
 is(sql($n1, q{SELECT count(*) FROM pg_roles WHERE rolname = 'intern'}), 0, '... and without a role that was dropped after the initialization');
+is(finish_program(launch($n2, [ qw(paxosctl leave -U shop -d app -h), $n2->{dir}, '-p', $n2->{port} ]))->{code}, 0, 'a node leaves');
+like(sql($n2, 'SELECT 1'), qr/is closed on this server/, '... and turns even a superuser away');
 
 kill 'TERM', map { $_->{run}{pid} } @nodes;
 is(finish_program($_->{run})->{code}, 0, 'all stop at once') for @nodes;

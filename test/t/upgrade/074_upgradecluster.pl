@@ -98,7 +98,7 @@ END
 	join_cluster($n2, invite($n1));
 	$join->($old);
 	$c->{database} = 'app';
-	$n1->sql('CREATE ROLE web; CREATE TABLE seat (id serial PRIMARY KEY, holder text); ALTER TABLE seat OWNER TO web');
+	$n1->sql('CREATE ROLE web LOGIN; CREATE TABLE seat (id serial PRIMARY KEY, holder text); ALTER TABLE seat OWNER TO web');
 	$n3->sql("INSERT INTO seat VALUES (1, 'ada')");
 	$n3->sql('SET paxos.ddl = tables; CREATE TABLE ordinary AS SELECT 7 AS seven');
 
@@ -111,6 +111,7 @@ END
 	$runs->($new);
 	like($n3->sql('SELECT version()'), qr/^PostgreSQL $new\b/, "the server runs $new, on its port");
 	is($n3->sql('SELECT seven FROM ordinary'), 7, 'with its own tables');
+	like($n3->try('SELECT 1', user => 'web')->{err}, qr/is closed on this server/, 'and keeps clients out');
 	$join->($new);
 	$n3->sql_after_barrier("INSERT INTO seat VALUES (2, 'bob')");
 	is($c->same_everywhere('SELECT count(*) FROM seat', 'it is a member again'), 2, 'and writes');

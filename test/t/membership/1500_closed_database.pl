@@ -1,0 +1,184 @@
+# Only a member that has the data serves a replicated database: each way into the mark, and each way out.
+use strict;
+use warnings;
+use PaxosCluster;
+use PaxosCtl;
+use Test::More;
+
+my $c = PaxosCluster->new(nodes => 2, conf => 'max_prepared_transactions = 1');
+my ($n1, $n2) = $c->nodes;
+my $n3 = $c->add_server;
+$n3->start;
+$n3->create_extension;
+$_->sql('CREATE ROLE web LOGIN; CREATE ROLE exporter LOGIN IN ROLE pg_monitor; GRANT CREATE ON SCHEMA public TO web') for $c->nodes;
+$n1->sql('CREATE TABLE orders (id int PRIMARY KEY) USING paxos; GRANT ALL ON orders TO web');
+
+my $REFUSED = qr/FATAL:  57P03: database "postgres" is closed on this server/;
+
+# The server that a client reaches, if the given one is first in its list of hosts.
+sub reached
+{
+	my ($first, $options) = @_;
+	my $hosts = "host=127.0.0.1,127.0.0.1 port=$first->{port},$n1->{port} dbname=postgres $options";
+	my $r = finish_program(start_program($first, [ qw(psql -XAtw -c), 'SHOW port', $hosts ]));
+	return $r->{out} eq $first->{port} ? 'it' : $r->{out} eq $n1->{port} ? 'next' : $r->{err};
+}
+
+sub standing { my ($n) = @_; return join ' ', map { reached($n, "user=$_") } 'web', 'postgres target_session_attrs=read-write', 'postgres' }
+
+sub is_closed
+{
+	my ($n, $name) = @_;
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+	return is(standing($n), 'next next it', "closed $name");
+}
+
+sub is_open
+{
+	my ($n, $name) = @_;
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+	return is(standing($n), 'it it it', "open $name");
+}
+
+sub await_closed { my ($n) = @_; return $n->poll_sql('SHOW paxos.closed', 'on') }
+sub await_data { my ($n) = @_; return $n->poll_sql('SELECT voter AND can_write FROM paxos.status, paxos_health()') }
+sub add { my ($n) = @_; return $n1->sql("SELECT paxos_add_member('" . $n->member_conninfo . "', 'new')") }
+
+sub remove
+{
+	my ($n) = @_;
+	$n1->sql(q{SELECT paxos_remove_member('new')});
+	return $n->poll_sql('SELECT state FROM paxos.status', 'removed');
+}
+
+# A local table of the same name keeps the snapshot from loading.
+sub obstruct { my ($n) = @_; return $n->sql('CREATE TABLE orders () USING heap') }
+sub give_way { my ($n) = @_; $n->sql('DROP TABLE orders'); return await_data($n) }
+
+# ---- only some tables are replicated ----
+obstruct($n3);
+add($n3);
+is_open($n3, 'while it joins a cluster with some tables');
+give_way($n3);
+remove($n3);
+$n3->sql('SELECT paxos_leave_cluster()');
+is_open($n3, 'after it has left that cluster');
+
+# ---- joining ----
+obstruct($n3);
+add($n3);
+$n3->poll_sql('SELECT last_error IS NOT NULL FROM paxos.snapshot_progress');
+my $call = $n1->start_sql('SELECT paxos_replicate_new_objects()');    # waits for that member
+await_closed($n3);
+is_closed($n3, 'if the database becomes replicated during the join');
+remove($n3);
+$n1->finish_sql($call)->{ok} or die "the database is not replicated\n";
+$n3->sql('SELECT paxos_leave_cluster()');
+is_closed($n3, 'after a join that was given up');
+
+$n3->fails(q{BEGIN; ALTER DATABASE postgres RESET paxos.closed; PREPARE TRANSACTION 'p'}, '0A000', qr/paxos.closed/, 'the command cannot be prepared');
+$n3->sql('BEGIN; ALTER DATABASE postgres RESET paxos.closed; ROLLBACK');
+is_closed($n3, 'if the command is rolled back');
+$n3->sql('ALTER DATABASE postgres RESET paxos.closed', database => 'template1');
+is_open($n3, 'by the command, from any database');
+
+my ($idle, $in_block, $running, $outlasting) = map { $n3->session(user => 'web') } 1 .. 4;
+my $holder = $n3->session;
+$holder->query('SET paxos.advisory_locks = local; SELECT pg_advisory_lock(1)');
+$in_block->query('BEGIN; SELECT lo_create(0)');
+$outlasting->query('BEGIN; SELECT 1');
+$running->ask('SET paxos.advisory_locks = local; SELECT pg_advisory_lock(1), lo_create(0)');
+$n3->poll_sql(q{SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted AND pid = } . $running->{pid}, 1);
+PaxosCluster::poll('the learner', sub { $n3->worker_pid('learner') });
+$n3->held_back(sub {
+	add($n3);
+	is_closed($n3, 'from the first step of a join');
+});
+like($idle->query('SELECT 1'), $REFUSED, 'an open connection is refused');
+like($in_block->query('COMMIT'), $REFUSED, 'so is an open transaction');
+$holder->query('SELECT pg_advisory_unlock(1)');
+like($running->answer, $REFUSED, 'and a statement that was running');
+is($n3->sql('SELECT count(*) FROM pg_largeobject_metadata'), 0, 'none has left a change');
+$n1->sql('CREATE ROLE recent LOGIN');
+is(reached($n3, 'user=recent'), 'next', 'a client whose role has not arrived tries the next host');
+is($n3->sql('SELECT can_write FROM paxos_health()', user => 'exporter'), 'f', 'a member of pg_monitor can watch');
+$n3->fails('SELECT lo_create(0)', '57P03', $REFUSED, 'but not write', user => 'exporter');
+is(reached($n3, 'user=web dbname=template1'), 'it', 'other databases are served');
+
+$n1->sql('ALTER DATABASE postgres SET work_mem = 5000');
+give_way($n3);
+is_open($n3, 'when it has the data');
+like($outlasting->query('SELECT 1'), $REFUSED, 'except to a transaction that began on the empty database');
+is($n3->sql('SHOW work_mem'), '5000kB', 'the other settings of the database are replicated');
+
+# ---- removal and rejoin ----
+$idle = $n3->session(user => 'web');
+remove($n3);
+await_closed($n3);
+is_closed($n3, 'after its removal');
+like($idle->query('SELECT 1'), $REFUSED, 'also to an open connection');
+$n3->sql('CALL paxos_rejoin()');
+await_data($n3);
+is_open($n3, 'after paxos_rejoin()');
+
+# ---- leaving ----
+$n3->sql('SELECT paxos_leave_cluster(force => true)');
+is_closed($n3, 'after leaving');
+$n1->sql(q{SELECT paxos_remove_member('new')});
+$n3->kill9;
+$n3->start;
+is_closed($n3, 'after a crash');
+$n3->sql('DROP EXTENSION paxos_ext; ALTER DATABASE postgres OWNER TO web');
+$n3->sql('ALTER DATABASE postgres RESET ALL', user => 'web', database => 'template1');
+$n3->restart;
+is_closed($n3, 'without the extension, whatever its owner resets');
+
+$n3->conf('paxos.refuse_superusers = on');
+$holder = $n3->session;
+$n3->reload;
+PaxosCluster::poll('the reload', sub { reached($n3, 'user=postgres') eq 'next' });
+like($holder->query('SELECT 1'), $REFUSED, 'paxos.refuse_superusers also ends their connections');
+is(reached($n3, 'user=postgres application_name=paxosctl'), 'it', 'but admits paxosctl');
+$n3->conf("paxos.refuse_superusers = off\npaxos.database = 'other'");
+$n3->restart;
+like($n3->try('SELECT 1', user => 'web')->{err}, qr/is closed on this server/, 'the mark holds if paxos.database no longer names the database');
+$n3->conf("paxos.database = 'postgres'\npaxos.witness = on");
+$n3->restart;
+
+# ---- a witness ----
+$n3->sql('ALTER DATABASE postgres OWNER TO postgres; CREATE EXTENSION paxos_ext; ALTER DATABASE postgres RESET paxos.closed');
+add($n3);
+$n3->poll_sql('SELECT voter FROM paxos.status');
+is_closed($n3, 'on a witness');
+$n1->sql('ALTER DATABASE postgres SET work_mem = 6000');
+$n3->poll_sql('SHOW work_mem', '6000kB');
+$n3->restart;
+is_closed($n3, 'whose settings have been replaced');
+$n1->sql('SELECT paxos_unreplicate_database()');
+$n3->poll_sql('SHOW paxos.closed', 'off');
+is_open($n3, 'on a witness for some tables');
+$n1->sql('SELECT paxos_replicate_new_objects()');
+await_closed($n3);
+$n3->conf('paxos.witness = off');
+$n3->restart;
+await_data($n3);
+is_open($n3, 'when the witness has become a data node');
+
+# ---- other ways in and out ----
+$n3->sql('SET paxos.ddl = tables; DROP EXTENSION paxos_ext CASCADE');
+is_closed($n3, 'if a member drops the extension');
+$n1->sql(q{SELECT paxos_remove_member('new')});
+$n3->sql("CREATE EXTENSION paxos_ext");
+$n3->sql("SELECT paxos_create_cluster(ARRAY['" . $n3->member_conninfo . "'])");
+is_open($n3, 'in a new cluster');
+
+$n1->sql(q{SELECT paxos_remove_member('node2')});
+await_closed($n2);
+$n2->sql('SELECT paxos_detach_database()');
+is_open($n2, 'after paxos_detach_database() on a removed node');
+$idle = $n1->session(user => 'web');
+$n1->sql('SELECT paxos_detach_database()');
+$n1->sql('DROP EXTENSION paxos_ext');
+is($idle->query('INSERT INTO orders VALUES (1) RETURNING id'), 1, 'the way back interrupts no client');
+
+done_testing;
