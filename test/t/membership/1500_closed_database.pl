@@ -111,6 +111,19 @@ is_open($n3, 'when it has the data');
 like($outlasting->query('SELECT 1'), $REFUSED, 'except to a transaction that began on the empty database');
 is($n3->sql('SHOW work_mem'), '5000kB', 'the other settings of the database are replicated');
 
+# ---- a statement whose command is on its way when the mark comes ----
+$idle = $n3->session(user => 'web');
+$holder->query('SET paxos.ddl = tables; SET paxos.read_consistency = local');
+$idle->query('SET paxos.read_consistency = local; SET paxos.table_locks = local');
+$c->await_equal;
+$n3->held_back(sub {
+	$idle->ask('CREATE TABLE sent ()');
+	$n1->poll_sql(q{SELECT to_regclass('sent') IS NOT NULL});
+	$holder->query('ALTER DATABASE postgres SET paxos.closed = on');
+});
+is($idle->answer, '', 'a statement that has taken effect is not refused');
+$holder->query('ALTER DATABASE postgres RESET paxos.closed');
+
 # ---- removal and rejoin ----
 $idle = $n3->session(user => 'web');
 remove($n3);
@@ -152,8 +165,7 @@ $n3->poll_sql('SELECT voter FROM paxos.status');
 is_closed($n3, 'on a witness');
 $n1->sql('ALTER DATABASE postgres SET work_mem = 6000');
 $n3->poll_sql('SHOW work_mem', '6000kB');
-$n3->restart;
-is_closed($n3, 'whose settings have been replaced');
+is($n3->sql('SHOW paxos.closed'), 'on', 'the settings of the cluster leave its mark alone');
 $n1->sql('SELECT paxos_unreplicate_database()');
 $n3->poll_sql('SHOW paxos.closed', 'off');
 is_open($n3, 'on a witness for some tables');

@@ -25,7 +25,7 @@ $n1->sql('CREATE TABLE t (id int PRIMARY KEY)');
 # ---- a witness ----
 is(chosen($witness, $n2, $n1), 2, 'a witness is passed over');
 is($witness->sql('SHOW transaction_read_only; SHOW default_transaction_read_only'), "on\non", 'SHOW says the same');
-is($witness->sql('SET paxos.report_read_only = off; SHOW transaction_read_only'), 'off', 'unless the setting is off');
+is($witness->sql('SET paxos.report_read_only = off; SHOW transaction_read_only'), 'on', 'whatever the setting, because its database is closed');
 is($witness->sql('SHOW transaction_read_only', database => 'template1'), 'off', 'other databases are not concerned');
 is($n2->sql('SHOW transaction_read_only; BEGIN READ ONLY; SHOW transaction_read_only'), "off\non", 'a node that works shows the real value');
 
@@ -45,6 +45,7 @@ $c->cut([2], [ 1, 3 ]);
 ok(PaxosCluster::poll('its read lease ends', sub { chosen($n2, $n1) == 1 }), 'a node without a majority is passed over');
 my $later = $n2->session;
 is($later->query('SHOW transaction_read_only'), 'on', 'it shows that it is read-only');
+is($later->query('SET paxos.report_read_only = off; SHOW transaction_read_only; RESET paxos.report_read_only'), 'off', 'unless the setting is off');
 
 # A statement that waited for the cluster would be canceled.
 $later->query(q{SET statement_timeout = '20s'});

@@ -20,9 +20,9 @@ sub remove
 	return;
 }
 
-remove();
 my $session = $n3->session(user => 'app');
 is($session->query(q{CREATE TEMP VIEW f AS SELECT s.dropped(), s.kept('a'); CREATE TEMP VIEW q AS SELECT nextval('s.q')}), '', 'local users');
+remove();
 $n1->sql('DROP FUNCTION s.dropped');
 like($n3->try(q{CALL paxos_rejoin('} . $n3->member_conninfo . q{')})->{err}, qr/WARNING.*s.dropped\(\) stays/, 'the node warns of what stays');
 $n3->poll_sql(q{SELECT state = 'member' AND voter FROM paxos.status});
@@ -32,6 +32,7 @@ is($session->query(q{SELECT s.kept('a')}), 1, 'the other has the privileges of t
 
 remove();
 like($n3->try('SELECT paxos_leave_cluster()')->{err}, qr/WARNING.*s.kept\(s.e\) stays/, 'a node that leaves warns, too');
+$n3->sql('ALTER DATABASE postgres RESET paxos.closed');
 is($session->query(q{SELECT s.kept('a')}), 1, 'and keeps the privileges');
 $session->close;
 

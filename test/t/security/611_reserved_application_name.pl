@@ -13,7 +13,7 @@ $n->sql('SELECT paxos_replicate_new_objects()');
 for my $name ('paxos x', 'paxos_ext x')
 {
 	my %alice = (user => 'alice', name => $name);
-	is($witness->try('SELECT banned()', %alice)->{sqlstate}, '55000', "\"$name\" does not read the empty tables of a witness");
+	like($witness->try('SELECT banned()', %alice)->{err}, qr/is closed on this server/, "\"$name\" does not read the empty tables of a witness");
 	is($n->sql('SHOW paxos.read_consistency', %alice), 'linearizable', 'it gets the defaults of the database');
 	is($n->sql('SHOW paxos.read_consistency', user => 'node', name => $name), 'local', 'a member of paxos_peer does not');
 }
