@@ -292,7 +292,7 @@ raise_definition_changed(void)
 					errhint("The statement might succeed if retried.")));
 }
 
-/* A simple query can have several statements. */
+/* A simple query can have several statements.  The plan within EXPLAIN has location 0, like the first of them, but no length. */
 static List *
 statements_of(const QueryDesc *query)
 {
@@ -301,8 +301,11 @@ statements_of(const QueryDesc *query)
 
 	foreach (lc, statements)
 	{
-		if (lfirst_node(RawStmt, lc)->stmt_location == query->plannedstmt->stmt_location)
-			return list_make1(lfirst(lc));
+		RawStmt *raw = lfirst_node(RawStmt, lc);
+
+		if (raw->stmt_location == query->plannedstmt->stmt_location &&
+			raw->stmt_len == query->plannedstmt->stmt_len)
+			return list_make1(raw);
 	}
 	return statements;
 }

@@ -93,6 +93,7 @@ after_ddl(
 	[ 'a query has the new function', 'SELECT inlined() FROM salary', $new ],
 	[ 'a prepared query', 'EXECUTE get', $new, 'PREPARE get AS SELECT inlined() FROM salary; EXECUTE get' ],
 	[ 'the second statement of a query string', 'SET work_mem = 5000 \; SELECT inlined() FROM salary', $new ],
+	[ 'EXPLAIN is not taken for the first', 'SELECT 1 \; EXPLAIN (ANALYZE, VERBOSE) SELECT inlined() FROM salary', qr/40001|Scan on public.salary/ ],
 	[ 'a query in a transaction block', 'SELECT inlined() FROM salary', $new, 'BEGIN' ],
 	[ 'a query without a table', 'SELECT called()', $new ],
 	[ 'a cursor', 'BEGIN \; DECLARE c CURSOR FOR SELECT inlined() FROM salary \; FETCH c', $new_or_none ],
