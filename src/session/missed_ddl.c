@@ -37,6 +37,9 @@
 static px_slot planned_at = NO_PLAN;
 static px_slot written_at = NO_PLAN;
 
+/* The client's message in which a write has last found no reason to wait. */
+static TimestampTz undoubted_for = 0;
+
 /* As of the last confirmation. */
 static Oid confirmed_role = InvalidOid;
 static px_slot confirmed_missed = 0;
@@ -143,6 +146,15 @@ confirm_role(const Progress *progress)
 	confirmed_missed = progress->missed.any;
 }
 
+/* A write that had no doubt can wait long after its start, as COPY does to check foreign keys. */
+static bool
+plan_is_outdated(const px_missed *missed)
+{
+	if (MyBackendType == B_BACKEND && undoubted_for == GetCurrentStatementStartTimestamp())
+		return px_missed_outdates_write(missed, planned_at);
+	return px_missed_outdates_plan(missed, planned_at);
+}
+
 bool
 paxos_plan_confirm(bool after_any_ddl)
 {
@@ -151,7 +163,7 @@ paxos_plan_confirm(bool after_any_ddl)
 
 	paxos_missed_node_is_current();
 	progress = look();
-	outdated = px_missed_outdates_plan(&progress.missed, planned_at) ||
+	outdated = plan_is_outdated(&progress.missed) ||
 			   (after_any_ddl && Min(paxos_queue_defined(), progress.applied) > planned_at);
 	if (!px_missed_outdates_write(&progress.missed, written_at))
 		written_at = NO_PLAN;
@@ -166,6 +178,7 @@ void
 paxos_plan_writes(void)
 {
 	written_at = Min(written_at, planned_at);
+	undoubted_for = GetCurrentStatementStartTimestamp();
 }
 
 bool

@@ -24,6 +24,7 @@ CREATE TABLE keyless (id int, n int DEFAULT inlined());
 CREATE TABLE salary (id int PRIMARY KEY, amount int);
 CREATE TABLE page (id int PRIMARY KEY, n int DEFAULT 0);
 CREATE TABLE note (id int PRIMARY KEY);
+CREATE TABLE bonus (id int REFERENCES salary);
 INSERT INTO salary VALUES (1, 0);
 INSERT INTO note VALUES (1);
 ALTER TABLE note ENABLE ROW LEVEL SECURITY;
@@ -56,6 +57,14 @@ $admin->query('BEGIN; ' . replace_functions());
 $late->held_back(sub { $admin->query('COMMIT') });
 $late->sql('SELECT paxos_barrier()');
 is($user->query('COMMIT; SELECT n FROM post WHERE id = -2'), 1, 'and DDL that its node has heard of, but applied late');
+
+my $go = "$late->{dir}/go";
+$user->ask("COPY bonus FROM PROGRAM 'until test -e $go; do sleep 0.1; done; echo 1'");
+$late->poll_sql('SELECT count(*) = 1 FROM pg_stat_progress_copy');
+$admin->query('BEGIN; ' . replace_functions());
+$late->held_back(sub { $admin->query('COMMIT') });
+$late->sql($_) for 'SELECT paxos_barrier()', "COPY (SELECT) TO '$go'";
+is($user->answer, '', 'so does a statement that checks foreign keys at its end');
 
 # ---- DDL that the node has missed ----
 
