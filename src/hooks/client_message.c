@@ -240,6 +240,7 @@ at_transaction_end(XactEvent event, void *arg)
 	/* In this order, or the transaction that closes a database would be refused itself. */
 	paxos_admission_at_transaction_end(event);
 	paxos_mark_at_transaction_end(event);
+	paxos_ddl_at_transaction_end(event);
 
 	/* The first commit of a process is that of its login, before anything else has replaced the table. */
 	if (event != XACT_EVENT_COMMIT || MyBackendType != B_BACKEND || to_client != NULL)

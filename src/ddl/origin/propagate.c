@@ -52,9 +52,9 @@
 #define MESSAGE_BYTES (1 + sizeof(uint64))
 #define LONG_MESSAGE_BYTES (MESSAGE_BYTES + sizeof(uint64))
 
-/* The transaction that has last issued DDL, and whether one that has ended has done so. */
-static LocalTransactionId issued_in = InvalidLocalTransactionId;
-static bool issued_before = false;
+/* The running transaction has issued DDL; one that has committed has done so. */
+static bool issued = false;
+static bool committed = false;
 
 static px_usec
 election_timeout_us(void)
@@ -379,26 +379,24 @@ record_missed(px_slot slot, const List *nodes)
 
 /* ---- before the client is answered ---- */
 
-static void
-note_transaction_end(void)
-{
-	if (!LocalTransactionIdIsValid(issued_in) || issued_in == PaxosMyTransaction())
-		return;
-	issued_before = true;
-	issued_in = InvalidLocalTransactionId;
-}
-
 void
 paxos_ddl_note_issued(void)
 {
-	note_transaction_end();
-	if (paxos_transparent_reads)
-		issued_in = PaxosMyTransaction();
+	issued = issued || paxos_transparent_reads;
+}
+
+void
+paxos_ddl_at_transaction_end(XactEvent event)
+{
+	if (!issued || (event != XACT_EVENT_COMMIT && event != XACT_EVENT_ABORT))
+		return;
+	committed = committed || event == XACT_EVENT_COMMIT;
+	issued = false;
 }
 
 /*
  * The slot of the DDL is at or below the chosen watermark.  It need not be below the applied one yet,
- * if the session has committed it itself.  A transaction that was rolled back waits needlessly.
+ * if the session has committed it itself.
  */
 void
 paxos_ddl_propagate(void)
@@ -406,10 +404,9 @@ paxos_ddl_propagate(void)
 	px_slot slot;
 	List *unconfirmed;
 
-	note_transaction_end();
-	if (!issued_before)
+	if (!committed)
 		return;
-	issued_before = false;
+	committed = false;
 	slot = paxos_acceptor_look().chosen;
 	unconfirmed = paxos_ddl_await_members(slot, election_timeout_us());
 	if (unconfirmed != NIL && paxos_version_in_use() >= PAXOS_VERSION_1_4)

@@ -5,6 +5,7 @@
 #ifndef PAXOS_DDL_ORIGIN_PROPAGATE_H
 #define PAXOS_DDL_ORIGIN_PROPAGATE_H
 
+#include "access/xact.h"
 #include "nodes/pg_list.h"
 
 #include "core/px_base.h"
@@ -24,6 +25,7 @@ extern void paxos_ddl_confirm(px_slot applied);
 
 /* This session is executing replicated DDL. */
 extern void paxos_ddl_note_issued(void);
+extern void paxos_ddl_at_transaction_end(XactEvent event);
 
 /* Before the client is told that it may go on: wait for the members if DDL has been committed. */
 extern void paxos_ddl_propagate(void);

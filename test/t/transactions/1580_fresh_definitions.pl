@@ -47,10 +47,12 @@ sub replace_functions
 
 # ---- concurrent DDL ----
 
+my $entries = q{SELECT count(*) FROM paxos.log WHERE description LIKE '%missed%'};
+my $before = $admin->query($entries);
 $user->query('BEGIN; INSERT INTO post VALUES (-1, inlined())');
 $admin->query(replace_functions());
 is($user->query('COMMIT; SELECT n FROM post WHERE id = -1'), 0, 'a transaction outlasts DDL that its node has confirmed');
-is($origin->sql(q{SELECT count(*) FROM paxos.log WHERE description LIKE '%missed%'}), 0, 'which costs no further log entry');
+is($origin->sql($entries), $before, 'which costs no further log entry');
 
 $user->query('BEGIN; INSERT INTO post VALUES (-2, inlined())');
 $admin->query('BEGIN; ' . replace_functions());
@@ -71,6 +73,9 @@ is($user->answer, '', 'so does a statement that checks foreign keys at its end')
 # The origin does not wait for a node that is disconnected.
 $cluster->cut([ $origin->id ], [ $late->id ]);
 $origin->poll_sql('SELECT NOT connected FROM paxos.members WHERE node_id = ' . $late->id);
+
+$before = $admin->query($entries);
+is($admin->query("BEGIN; CREATE TABLE undone (); ROLLBACK; $entries"), $before, 'DDL that is rolled back adds no log entry');
 
 # Each case is a name, a statement, a pattern for its answer, and perhaps an earlier statement.  The statements begin when
 # the DDL has returned, and are planned before the node applies it.
@@ -115,7 +120,7 @@ after_ddl(
 	[ 'a transaction block', 'INSERT INTO keyless VALUES (2) \; COMMIT \; SELECT n FROM keyless WHERE id = 2', $new_or_none, 'BEGIN' ],
 	[ 'COPY', q{COPY keyless (id) FROM PROGRAM 'echo 3' \; COMMIT \; SELECT n FROM keyless WHERE id = 3}, $new_or_none, 'BEGIN' ]);
 is($origin->sql("SELECT count(*) FROM keyless WHERE n <> $version"), 0, 'no outdated row is stored');
-isnt($origin->sql(q{SELECT count(*) FROM paxos.log WHERE description LIKE '%missed%'}), 0, 'the log says that DDL was missed');
+is($origin->sql($entries), $before + 1, 'the log says that DDL was missed');
 
 after_ddl(
 	'REVOKE ALL ON salary, post FROM clerk; GRANT UPDATE ON page TO clerk; REVOKE CREATE ON SCHEMA public FROM clerk;'
