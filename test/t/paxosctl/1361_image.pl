@@ -37,7 +37,7 @@ is($image->run('paxos-entrypoint.sh echo other'), "other\n", '... and runs other
 
 my $next = $image->derive("$images/next");
 my $builder = $image->derive("$images/build");
-$builder->run(q{sed -i "s/^default_version.*/default_version = '1.4'/" /source/paxos_ext.control && }
+$builder->run(qq{sed -i "s/^default_version.*/default_version = '$PaxosCluster::NEXT_EXTENSIONS[0]'/" /source/paxos_ext.control && }
 	  . 'make -s -C /build -f /source/Makefile with_llvm=no COPT=-O0 PRETEND_NEXT=1 install DESTDIR=/next && '
 	  . 'cd /build && rm paxos_ext.so src/base/version.o src/bin/paxosctl/paxosctl src/bin/paxosctl/options.o');
 $next->copy($builder->{root}, "/next/usr/$_/postgresql", "/usr/$_/postgresql/") for qw(lib share);

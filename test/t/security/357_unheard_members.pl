@@ -70,10 +70,11 @@ is($n1->sql($version), $PaxosCluster::PROTOCOL, 'former members do not displace 
 
 # ---- the older version ----
 
-restart_remembering('UPDATE paxos.member_memory SET version = 3 WHERE node_id = 4');
-is($n1->sql($version), 4, 'a member that is remembered with release 1.1 puts the oldest supported version into use');
-is($n1->try('SELECT paxos.pre_vote(cluster_id, 3, 2, 0) FROM paxos.status')->{err},
-	'', 'version 3 is answered, which a node of 1.2 names while it has not heard a member');
+my $refused = $PaxosCluster::PROTOCOL - 2;
+restart_remembering("UPDATE paxos.member_memory SET version = $refused WHERE node_id = 4");
+is($n1->sql($version), $refused + 1, 'a member that is remembered with an unsupported version puts the oldest supported version into use');
+is($n1->try("SELECT paxos.pre_vote(cluster_id, $refused, 2, 0) FROM paxos.status")->{err},
+	'', 'that version is answered, because a node of the previous release names it while it has not heard a member');
 my $r = $n1->try('SELECT put()');
 is(join(' ', $r->{sqlstate}, $r->{err} =~ /NOTICE: .* as (\w+)/g), '00000 app', "the constraint of a key's domain does not run as the role that commits");
 done_testing;

@@ -1,4 +1,4 @@
-# Snapshots of a replicated database between version 1.2 and this one, in both directions.
+# Snapshots of a replicated database between the previous version and this one, in both directions.
 use strict;
 use warnings;
 use PaxosCluster;
@@ -21,7 +21,7 @@ SQL
 $c->await_equal;
 $new->restart_with(undef);
 
-for my $case ([ $new, 'from 1.2' ], [ $old, 'to 1.2' ])
+for my $case ([ $new, 'from the previous version' ], [ $old, 'to the previous version' ])
 {
 	my ($receiver, $name) = @$case;
 	PaxosSchema::resync($c, $receiver);

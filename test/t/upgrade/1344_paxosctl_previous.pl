@@ -1,5 +1,5 @@
-# paxosctl accepts every option of release 1.2, and prints each of its JSON fields, as that release's program shows them.
-# It also upgrades a cluster of 1.2 with one command on each server.
+# paxosctl accepts every option of the previous release, and prints each of its JSON fields, as that release's program shows them.
+# It also upgrades a cluster of that release with one command on each server.
 use strict;
 use warnings;
 use File::Basename qw(basename);
@@ -14,9 +14,9 @@ my ($n1, $n2, $n3) = $c->nodes;
 sub old { my ($n, $arguments, %opt) = @_; return finish_program(start_program($n, [ "$previous/paxosctl", @$arguments ], %opt)) }
 
 # ---- options ----
-like(old($n1, ['--version'])->{out}, qr/ 1\.2$/, 'the program of 1.2');
+like(old($n1, ['--version'])->{out}, qr/ \Q$PaxosCluster::PREVIOUS_EXTENSION\E$/, 'the program of the previous release');
 my @commands = (old($n1, ['--help'])->{out} =~ /^Commands:\n(.*?)^$/ms)[0] =~ /^  (\w+)/mg;
-is(scalar @commands, 9, 'has nine commands');
+cmp_ok(scalar @commands, '>=', 17, 'lists its commands');
 for my $command (@commands)
 {
 	my $help = old($n1, [ $command, '--help' ])->{out};
@@ -80,13 +80,12 @@ rename "$new_libdir/paxos_ext.so", "$libdir/paxos_ext.so" or die "rename: $!\n";
 rename $_, "$sharedir/extension/" . basename($_) or die "rename: $!\n" for glob "$new_sharedir/extension/paxos_ext*";
 my $version = q{SELECT extversion FROM pg_extension WHERE extname = 'paxos_ext'};
 
-ctl_fails($n1, ['drain'], 1, qr/cannot drain.*paxosctl restart/s, '1.2 cannot drain');
 ctl_ok($n1, [qw(restart --no-update)], '--no-update');
-is($n1->sql($version), '1.2', 'keeps the extension');
+is($n1->sql($version), $PaxosCluster::PREVIOUS_EXTENSION, 'keeps the extension');
 for my $n ($n2, $n1, $n3)
 {
 	ctl_ok($n, ['restart'], "node $n->{number} is restarted");
-	is($n->sql($version), '1.3', 'and has the new extension');
+	is($n->sql($version), $PaxosCluster::EXTENSION, 'and has the new extension');
 	$_->sql('INSERT INTO t DEFAULT VALUES') for $c->nodes;
 }
 $_->poll_sql('SELECT protocol_version = protocol_speaks FROM paxos.status') for $c->nodes;

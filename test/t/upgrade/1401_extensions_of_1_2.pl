@@ -5,9 +5,9 @@ use PaxosCluster;
 use PaxosExtensions qw(private_installation install_files same_dumps);
 use Test::More;
 
-my $previous = $ENV{PAXOS_PREVIOUS_BINDIR} or plan skip_all => 'no build of the previous version';
+my $release = $ENV{PAXOS_1_2_BINDIR} or die "PAXOS_1_2_BINDIR is not set (run scripts/test)\n";
 
-my ($old, $new) = (private_installation($previous), private_installation());
+my ($old, $new) = (private_installation($release), private_installation());
 install_files($_, 'kit.control' => "default_version = '1'\n", 'kit--1.sql' => <<'SQL') for $old, $new;
 CREATE TABLE unit (id serial PRIMARY KEY, name text);
 INSERT INTO unit (name) VALUES ('metre');
@@ -22,13 +22,9 @@ $n1->sql(q{INSERT INTO unit (name) VALUES ('inch'); CREATE TABLE mine (id int) U
 $n2->sql(q{INSERT INTO unit (name) VALUES ('foot')});
 $n1->sql($_) for 'CREATE EXTENSION shed', 'CREATE SCHEMA IF NOT EXISTS shed';
 $c->await_equal;
-for my $node ($c->nodes)
-{
-	$node->restart_with($new);
-	$node->sql('ALTER EXTENSION paxos_ext UPDATE');
-}
-$c->await_leader;
-$_->poll_sql('SELECT protocol_version > 4 FROM paxos.status') for $c->nodes;
+$c->restart_all_with($new);
+$_->sql('ALTER EXTENSION paxos_ext UPDATE') for $c->nodes;
+$_->poll_sql('SELECT protocol_version FROM paxos.status', $PaxosCluster::PROTOCOL) for $c->nodes;
 
 my $names = q{SELECT string_agg(name, ' ' ORDER BY name) FROM names};
 is($n3->sql($names), 'metre', 'the upgrade changes nothing');

@@ -1,4 +1,4 @@
-# A member that still runs release 1.1 takes no part, and both sides say why.  It loses nothing when it is upgraded.
+# A member that still runs release 1.2 takes no part, and both sides say why.  It loses nothing when it is upgraded.
 #
 # Fails without: the greeting of an older member is refused (acceptor/greeting.c).
 use strict;
@@ -6,8 +6,8 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $released = $ENV{PAXOS_RELEASED_BINDIR} or die "PAXOS_RELEASED_BINDIR is not set (run scripts/test)\n";
-my $c = PaxosCluster->new(nodes => 3, builds => [ ($released) x 3 ]);
+my $release = $ENV{PAXOS_1_2_BINDIR} or die "PAXOS_1_2_BINDIR is not set (run scripts/test)\n";
+my $c = PaxosCluster->new(nodes => 3, builds => [ ($release) x 3 ]);
 my ($n1, $n2, $old) = $c->nodes;
 $n1->sql('CREATE TABLE t (id int PRIMARY KEY) USING paxos');
 $c->await_equal;
@@ -19,11 +19,11 @@ $n1->run_build(undef);
 $n1->start;
 ok($n1->poll_sql("SELECT ($error 3) ~ '^incompatible versions of paxos_ext, upgrade the node with the older one'"),
 	'the new node says what to do');
-ok($old->poll_sql("SELECT ($error 1) ~ 'protocol version 3, but this node supports versions 4 to 5'"), 'the old one is refused');
+ok($old->poll_sql("SELECT ($error 1) ~ 'protocol version 4, but this node supports versions 5 to 6'"), 'the old one is refused');
 like($n1->log_since(0), qr/HINT:  Install a newer version of paxos_ext on the peer/, '... with a hint');
 ok($n1->poll_sql(q{SELECT count(*) > 0 FROM paxos.alarms WHERE alarm = 'member unreachable' AND hint ~ 'last_error'}),
 	'an alarm points to the error');
-$n1->fails('BEGIN; SELECT paxos.snapshot_open(cluster_id, 3, 3) FROM paxos.status', '0A000', qr/protocol version 3/,
+$n1->fails('BEGIN; SELECT paxos.snapshot_open(cluster_id, 4, 3) FROM paxos.status', '0A000', qr/protocol version 4/,
 	'it gets no snapshot either');
 $old->poll_sql('SELECT leader IN (2, 3) FROM paxos.status');
 $old->sql('INSERT INTO t VALUES (1)');

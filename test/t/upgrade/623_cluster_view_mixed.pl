@@ -12,7 +12,8 @@ $new->restart_with(undef);
 $c->await_followers;
 $new->sql('ALTER EXTENSION paxos_ext UPDATE');
 is($new->sql('SELECT name, state, extension_version, protocol_speaks, alarms FROM paxos.cluster'),
-	"node1|member|$PaxosCluster::EXTENSION|$PaxosCluster::PROTOCOL|{}\nnode2|member|1.2|4|{}", 'each member with its versions');
+	"node1|member|$PaxosCluster::EXTENSION|$PaxosCluster::PROTOCOL|{}\nnode2|member|$PaxosCluster::PREVIOUS_EXTENSION|@{[ $PaxosCluster::PROTOCOL - 1 ]}|{}",
+	'each member with its versions');
 
 $old->conf('paxos.allow_fsync_off = off');
 $old->restart;

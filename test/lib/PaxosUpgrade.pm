@@ -1,0 +1,234 @@
+
+=pod
+
+=head1 NAME
+
+PaxosUpgrade - upgrades a replicated database of an earlier release to this build, and tests that its rows, sequences, roles,
+leases, locks and change feed stay.  Both functions take the programs of that release, and its protocol version.
+
+=cut
+
+package PaxosUpgrade;
+
+use strict;
+use warnings;
+use Exporter 'import';
+use PaxosCluster;
+use PaxosSchema;
+use Test::More;
+
+our @EXPORT_OK = qw(upgrade_node_by_node upgrade_all_at_once);
+
+# Every call of tpcb() updates the one branch.  It also writes back a balance that it has read, which needs the row lock.
+my $STORED = <<'SQL';
+CREATE ROLE clerk LOGIN;
+ALTER ROLE clerk SET work_mem = '5MB';
+CREATE TABLE branch (id int PRIMARY KEY, balance int NOT NULL DEFAULT 0);
+CREATE TABLE teller (LIKE branch INCLUDING ALL);
+CREATE TABLE account (LIKE branch INCLUDING ALL);
+CREATE TABLE load_rows (id bigserial PRIMARY KEY, client int, op int, account int REFERENCES account, delta int);
+INSERT INTO branch VALUES (0);
+INSERT INTO teller SELECT generate_series(0, 1);
+INSERT INTO account SELECT generate_series(0, 99);
+CREATE FUNCTION tpcb(client int, op int) RETURNS bool LANGUAGE plpgsql AS $$
+DECLARE
+	seen int;
+BEGIN
+	UPDATE account SET balance = balance + op WHERE id = op % 100;
+	SELECT balance INTO seen FROM teller WHERE id = op % 2 FOR UPDATE;
+	UPDATE teller SET balance = seen + op WHERE id = op % 2;
+	UPDATE branch SET balance = balance + op;
+	INSERT INTO load_rows VALUES (DEFAULT, client, op, op % 100, op);
+	RETURN true;
+END$$;
+CREATE SCHEMA shop AUTHORIZATION clerk;
+CREATE TYPE shop.state AS ENUM ('new', 'paid');
+CREATE DOMAIN shop.amount AS numeric CHECK (VALUE >= 0);
+CREATE TABLE shop.invoice (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY, state shop.state DEFAULT 'new', total shop.amount);
+GRANT SELECT ON shop.invoice TO clerk;
+ALTER TABLE shop.invoice ENABLE ROW LEVEL SECURITY;
+CREATE POLICY paid ON shop.invoice USING (state = 'paid');
+SELECT paxos_record_changes('shop.invoice', '1 day');
+INSERT INTO paxos.subscription SELECT 'mirror', since FROM paxos.changes_kept WHERE tbl = 'shop.invoice'::regclass;
+INSERT INTO shop.invoice (total) VALUES (10), (20), (30);
+BEGIN; UPDATE shop.invoice SET state = 'paid' WHERE total = 20; NOTIFY paid; COMMIT;
+CREATE INDEX CONCURRENTLY ON shop.invoice (total);
+CREATE MATERIALIZED VIEW shop.revenue AS SELECT sum(total) FROM shop.invoice;
+CREATE TABLE event (day int, what text) PARTITION BY RANGE (day);
+CREATE TABLE event_any PARTITION OF event DEFAULT;
+INSERT INTO event SELECT g, repeat(md5(g::text), 30) FROM generate_series(1, 1500) g;
+BEGIN; ALTER TABLE event ADD weight int DEFAULT 2; DELETE FROM event WHERE day = 1; COMMIT;
+CREATE SEQUENCE counter;
+SELECT setval('counter', 1000);
+SELECT paxos_kv_put('color', '"blue"');
+CREATE TABLE worker (session bigint PRIMARY KEY REFERENCES paxos.session ON DELETE CASCADE);
+SELECT paxos_session_open('1 day') AS lease \gset
+INSERT INTO worker VALUES (:lease);
+SELECT paxos_lock('job', session => :lease);
+SQL
+
+# What the writers leave alone.
+my $CONTENTS = <<'SQL';
+SELECT xmin, * FROM shop.invoice ORDER BY id;
+TABLE shop.revenue;
+SELECT count(*), md5(string_agg(e::text, ',' ORDER BY day)) FROM event e;
+SELECT rolcanlogin, rolconfig FROM pg_roles WHERE rolname = 'clerk';
+SELECT key, value, version, created, changed FROM paxos.kv JOIN (SELECT key, version, created, changed FROM paxos.kv_versions) v USING (key);
+SELECT session, token FROM paxos.locks WHERE name = 'job';
+SELECT c.position, c.op, c.old, c.new FROM paxos.subscription s, paxos_changes('shop.invoice', s.position) c WHERE c.op <> 'P';
+SET ROLE clerk;
+TABLE shop.invoice;
+SQL
+
+sub old_cluster
+{
+	my ($bindir, $protocol) = @_;
+	my $c = PaxosCluster->new(nodes => 3, builds => [ ($bindir) x 3 ]);
+	$_->poll_sql('SELECT protocol_version, protocol_speaks FROM paxos.status', "$protocol|$protocol") for $c->nodes;
+	$c->node(1)->sql('SELECT paxos_replicate_database()');
+	$c->await_equal;
+	return $c;
+}
+
+sub start_tpcb
+{
+	my ($c) = @_;
+	return $c->start_load(statement => 'SELECT tpcb($1::int, $2::int)', nodes => [ $c->alive ]);
+}
+
+# Waits until the client of each running node has committed a few more transactions.
+sub await_commits
+{
+	my ($c, $load) = @_;
+	my $since = PaxosCluster::now();
+	for my $client (map { $_->id - 1 } $c->alive)
+	{
+		PaxosCluster::poll("client $client commits",
+			sub { 5 <= grep { $_->[0] == $client && $_->[2] eq 'A' && $_->[3] > $since } @{ $c->load_records($load) } });
+	}
+	return;
+}
+
+# Row locks, advisory locks, an ordered sequence and DDL work from each node to all others.
+my $tables = 0;
+
+sub act_as_one
+{
+	my ($c, $name) = @_;
+	my (@rivals, @numbers, @definitions);
+	for my $n ($c->nodes)
+	{
+		my $t = 't' . ++$tables;
+		$n->sql("CREATE TABLE $t (id serial PRIMARY KEY); INSERT INTO $t DEFAULT VALUES");
+		$n->sql("ALTER TABLE load_rows ADD of_$t int DEFAULT $tables; GRANT SELECT ON $t TO clerk; REVOKE SELECT ON $t FROM clerk");
+		my $holder = $n->session;
+		$holder->query("BEGIN; SELECT pg_advisory_xact_lock($tables) FROM $t FOR UPDATE");
+		push @rivals, map { $_->try("SELECT pg_try_advisory_xact_lock($tables); SELECT FROM $t FOR UPDATE NOWAIT") } grep { $_ != $n } $c->nodes;
+		$holder->end;
+		$holder->close;
+		push @definitions, map { $_->try("SELECT DISTINCT of_$t = $tables FROM load_rows; SET ROLE clerk; TABLE $t") } $c->nodes;
+		push @numbers, $n->sql(q{SELECT nextval('counter')});
+	}
+	is_deeply([ map { "$_->{out} $_->{sqlstate}" } @rivals ], [ ('f 55P03') x 6 ], "$name: locks hold on the other nodes");
+	is_deeply([ map { "$_->{out} $_->{sqlstate}" } @definitions ], [ ('t 42501') x 9 ], "$name: a new column and a REVOKE reach all nodes");
+	unshift @numbers, $c->{last_number} // 1000;
+	ok(!(grep { $numbers[$_] <= $numbers[ $_ - 1 ] } 1 .. 3), "$name: the sequence ascends") or diag("@numbers");
+	$c->{last_number} = $numbers[-1];
+	return;
+}
+
+sub check_upgraded
+{
+	my ($c, $name, $contents, $records) = @_;
+	my $n = $c->node(1);
+	$_->poll_sql('SELECT protocol_version FROM paxos.status', $PaxosCluster::PROTOCOL) for $c->nodes;
+	is($n->sql('SELECT DISTINCT extension_version FROM paxos.cluster'), $PaxosCluster::EXTENSION, "$name: all nodes have the new script");
+	is($c->same_everywhere($CONTENTS, "$name: the nodes are equal"), $contents, '... and have what the release has stored');
+
+	$c->check_inserts($records, $name);
+	is(scalar(grep { $_->[5] && $_->[5] =~ /^23505/ } @$records), 0, "$name: no number was drawn twice");
+	my ($twice, $delta, @balances) = split /\|/, $c->same_everywhere(
+		'SELECT count(*) - count(DISTINCT (client, op)), sum(delta), (SELECT sum(balance) FROM account), (SELECT sum(balance) FROM teller),
+			(SELECT balance FROM branch) FROM load_rows', "$name: the balances are equal");
+	is("$twice @balances", "0 $delta $delta $delta", '... and count each transaction once');
+
+	act_as_one($c, $name);
+	cmp_ok($n->sql('INSERT INTO shop.invoice DEFAULT VALUES RETURNING id'), '>', 3, "$name: an identity column goes on");
+	is($n->sql(q{SELECT paxos_holds(token) FROM paxos.locks WHERE name = 'job'}), 't', "$name: the old lease holds its lock");
+	$n->sql('SELECT paxos_session_close(' . $n->sql('TABLE worker') . ')');
+	ok($n->poll_sql(q{SELECT NOT EXISTS (TABLE worker) AND NOT EXISTS (SELECT FROM paxos.locks WHERE name = 'job')}), '... until it is closed');
+	is(join('', map { $_->sql("SELECT alarm FROM $PaxosCluster::OWN_ALARMS") } $c->nodes), '', "$name: no node has an alarm");
+	PaxosSchema::same_after_snapshot($c);
+	$c->stop_all;
+	return;
+}
+
+# Under TPC-B, with DDL, and with leaders of both versions.
+sub upgrade_node_by_node
+{
+	my ($bindir, $protocol) = @_;
+	my $c = old_cluster($bindir, $protocol);
+	my ($n1, $n2, $n3) = $c->nodes;
+	$n1->sql($STORED);
+	my $contents = $n1->sql($CONTENTS);
+	my $load = start_tpcb($c);
+	for my $n ($c->nodes)
+	{
+		await_commits($c, $load);
+		$n->restart_with(undef);
+		await_commits($c, $load);
+		is($n->sql($CONTENTS), $contents, "node $n->{number} serves with the new library and the old script");
+		$n->sql('ALTER EXTENSION paxos_ext UPDATE');
+		last if $n == $n3;
+
+		for my $leader ($n, $n3)
+		{
+			PaxosCluster::poll("node $leader->{number} leads", sub {
+				$c->await_leader->try("SELECT paxos_transfer_leadership('node$leader->{number}')");
+				return $c->await_followers == $leader;
+			});
+			await_commits($c, $load);
+			act_as_one($c, "$n->{number} upgraded, " . ($leader == $n ? 'new' : 'old') . ' leader');
+		}
+		is($n->sql('SELECT protocol_version FROM paxos.status'), $protocol, 'the old protocol stays in use');
+
+		# The only node of its version loads a snapshot, which therefore comes from the other version.
+		my $alone = $n == $n1 ? $n1 : $n3;
+		my $attempts = $alone->sql('SELECT attempts FROM paxos.snapshot_progress');
+		$alone->sql('SELECT paxos_resync()');
+		PaxosSchema::await_snapshot($alone, $attempts);
+		await_commits($c, $load);
+		is($alone->sql($CONTENTS), $contents, "node $alone->{number} loads a snapshot of the other version");
+	}
+	await_commits($c, $load);
+	check_upgraded($c, 'node by node', $contents, $c->finish_load($load));
+	return;
+}
+
+# One node was away, one shuts down, and one crashes.
+sub upgrade_all_at_once
+{
+	my ($bindir, $protocol) = @_;
+	my $c = old_cluster($bindir, $protocol);
+	my ($n1, $n2, $n3) = $c->nodes;
+	$n3->stop;
+	$c->await_followers;
+	$n1->sql($STORED);
+	my $contents = $n1->sql($CONTENTS);
+	my $schema = PaxosSchema::schema_of($n1);
+	$c->{last_number} = $n2->sql(q{SELECT nextval('counter')});
+	my $load = start_tpcb($c);
+	await_commits($c, $load);
+	my $records = $c->finish_load($load);
+	$n1->kill9;
+	$c->restart_all_with(undef);
+
+	is($_->sql_after_barrier($CONTENTS), $contents, "node $_->{number} has everything under the old script") for $c->nodes;
+	is($n3->sql('SELECT state FROM paxos.snapshot_progress'), 'none', '... the last one from the old log');
+	$_->sql('ALTER EXTENSION paxos_ext UPDATE') for $c->nodes;
+	is_deeply(PaxosSchema::schema_of($n1), $schema, 'the schema is dumped as before');
+	check_upgraded($c, 'all at once', $contents, $records);
+	return;
+}
+
+1;
