@@ -1,11 +1,11 @@
 # The clients of torture runs.
 #
-#	make		build workload, transactions, locks and advisory in ./build
+#	make		build workload, transactions, locks, advisory, orders and definitions in ./build
 
 CC ?= cc
 PG_CONFIG ?= pg_config
 
-all: build/workload build/transactions build/locks build/advisory
+all: build/workload build/transactions build/locks build/advisory build/orders build/definitions
 
 build/%: %.c talk.c talk.h Makefile
 	mkdir -p build

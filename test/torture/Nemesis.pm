@@ -18,6 +18,8 @@ The catalogue (%KINDS): each kind of fault has
   begin   code (nemesis, fault, nodes) that lets it happen; false: it would have no
           effect now and did nothing, $fault->{why}
   end     code (nemesis, fault, nodes) that takes it back
+  over    code (nemesis, fault): it lasts until that is true, too
+  full_length  true if it is not shortened in a short or brisk run
   leads   true if it is about the leader and nobody else
   beside  [least, most] seconds from one to the next: it is no part of the acts, in which servers
           suffer, but goes on beside them
@@ -393,7 +395,8 @@ sub set_clock
 =pod
 
 new(cluster, ground, seed, seconds, kinds => [..], brisk, witness => node, log => code, leader => code):
-kinds limits the catalogue, brisk makes faults and pauses short.  Before the first step 'clients' has to be
+kinds limits the catalogue, brisk makes faults and pauses short.  With openers => [..], each act begins with one of
+those kinds, and the others only accompany them.  Before the first step 'clients' has to be
 there, a TortureWork.
 
 =cut
@@ -420,23 +423,26 @@ sub make_plan
 	my $r = Nemesis::Random->new($self->{seed});
 	my $n_nodes = scalar @{ $self->{cluster}{nodes} };
 	my $longest = $self->{brisk} ? 3 : $self->{seconds} / 6;
-	my ($t, $n, @deck, %aimed) = (3, 0);
-	my @in_acts = grep { !$KINDS{$_}{beside} } @{ $self->{kinds} };
-	while (@in_acts && $t < $self->{seconds} - 6)
+	my ($t, $n, @deck, @opening_deck, %aimed) = (3, 0);
+	my %opens = map { $_ => 1 } @{ $self->{openers} // [] };
+	my @openers = grep { $opens{$_} } @{ $self->{kinds} };
+	my @in_acts = grep { !$KINDS{$_}{beside} && !$opens{$_} } @{ $self->{kinds} };
+	while ((@in_acts || @openers) && $t < $self->{seconds} - 6)
 	{
 		my $count = $r->below(100) < 50 ? 1 : $r->below(100) < 70 ? 2 : 3;
 		my $act_ends = $t;
-		for my $i (1 .. $count)
+		for my $i (1 .. (@in_acts ? $count : 1))
 		{
-			@deck = $r->shuffled(@in_acts) unless @deck;
-			my $kind = shift @deck;
+			my ($deck, @all) = $i == 1 && @openers ? (\@opening_deck, @openers) : (\@deck, @in_acts);
+			@$deck = $r->shuffled(@all) unless @$deck;
+			my $kind = shift @$deck;
 			my $k = $KINDS{$kind};
 			my ($least, $most) = @{ $k->{for} };
 			# Mostly short, so that much happens; sometimes long.
 			my $for = $most == 0 ? 0 : $least + ($most - $least) * $r->between(0, 1)**2;
 			my $at = $t + ($i > 1 ? $r->between(0, 2) : 0);
 			my $args = $k->{draw} ? $k->{draw}->($r) : {};
-			my $f = { n => ++$n, kind => $kind, at => $at, for => $for < $longest ? $for : $longest, whom => $r->one(@{ $k->{whom} }),
+			my $f = { n => ++$n, kind => $kind, at => $at, for => $for < $longest || $k->{full_length} ? $for : $longest, whom => $r->one(@{ $k->{whom} }),
 				order => [ $r->shuffled(1 .. $n_nodes) ], draw => $r->below(1000), args => $args, act => scalar @{ $self->{acts} //= [] } };
 			$f->{for} = 0 if $f->{for} < 0.3 && $least == 0;
 			$self->aim_at_witness($f) if $self->{witness} && !$k->{leads} && !$aimed{$kind}++;
@@ -534,7 +540,7 @@ sub step
 {
 	my ($self, $now) = @_;
 	for my $f (@{ $self->{active} }) { $KINDS{ $f->{kind} }{while}->($self, $f, $now) if $KINDS{ $f->{kind} }{while}; }
-	my @over = grep { $now >= $_->{began} + $_->{for} } @{ $self->{active} };
+	my @over = grep { my $over = $KINDS{ $_->{kind} }{over}; $now >= $_->{began} + $_->{for} && (!$over || $over->($self, $_)) } @{ $self->{active} };
 	$self->finish($_) for @over;
 	while (@{ $self->{plan} } && $self->{plan}[0]{at} + $self->{late} <= $now)
 	{

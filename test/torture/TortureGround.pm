@@ -293,6 +293,7 @@ sub new
 	TortureGround::must('ip', 'link', 'set', 'lo', 'up');
 	TortureGround::must('ip', 'link', 'add', 'switch', 'type', 'bridge');
 	TortureGround::must('ip', 'link', 'set', 'switch', 'up');
+	TortureGround::must('ip', 'addr', 'add', '10.199.0.254/24', 'dev', 'switch');		# for clients that no cut concerns
 
 	TortureGround::must('ip', 'link', 'add', 'probe', 'type', 'veth', 'peer', 'name', 'probe2');
 	if (TortureGround::run_quietly('tc', 'qdisc', 'add', 'dev', 'probe', 'root', 'tbf', 'rate', '1mbit', 'burst', '16kb', 'latency', '1s'))

@@ -235,16 +235,22 @@ sub between
 	return map { scalar grep { $_ >= $from && $_ < $to } @$_ } @$self{qw(starts lost)};
 }
 
-# All that test/torture/verify says; what is not ok is returned.
 sub check
 {
 	my ($self, %ended) = @_;
+	return $self->verify(\%ended, '--cycle', "$self->{bin}/cycle", map({ ('--transactions', $self->transactions($_)) } $self->served),
+		map({ ('--locks', $_) } $self->locks), map({ ('--advisory', $self->advisory($_)) } $self->served), '--feeds', '--heavy', $self->files);
+}
+
+# All that test/torture/verify says; what is not ok is returned.
+sub verify
+{
+	my ($self, $ended, @arguments) = @_;
 	open my $starts, '>', "$self->{dir}/starts" or die $!;
-	for my $n ($self->{cluster}->nodes) { print $starts "$n->{number}\t" . ($ended{ $n->{number} } // 0) . "\n"; }
+	for my $n ($self->{cluster}->nodes) { print $starts "$n->{number}\t" . ($ended->{ $n->{number} } // 0) . "\n"; }
 	close $starts;
 	my ($ok, $out) = TortureGround::run_quietly($^X, "$FindBin::Bin/verify", '--dir', $self->{dir}, '--hist', "$self->{bin}/hist", '--seed', $self->{seed},
-		'--cycle', "$self->{bin}/cycle", map({ ('--transactions', $self->transactions($_)) } $self->served),
-		map({ ('--locks', $_) } $self->locks), map({ ('--advisory', $self->advisory($_)) } $self->served), '--feeds', '--heavy', $self->files);
+		'--patience', $self->{patience}, @arguments);
 	open my $f, '>', "$self->{dir}/verify.log" or die $!;
 	print $f $out;
 	close $f;

@@ -174,6 +174,48 @@ open_to(int node, int patience_ms)
 	return NULL;
 }
 
+/* Appends the value of a keyword in a node's connection string to a list. */
+static void
+append_option(char *list, size_t size, int node, const char *keyword)
+{
+	PQconninfoOption *options = PQconninfoParse(conninfos[node], NULL);
+	size_t length = strlen(list);
+
+	for (const PQconninfoOption *o = options; o != NULL && o->keyword != NULL; o++)
+	{
+		if (strcmp(o->keyword, keyword) == 0 && o->val != NULL)
+			snprintf(list + length, size - length, "%s%s", length > 0 ? "," : "", o->val);
+	}
+	PQconninfoFree(options);
+}
+
+PGconn *
+open_as(const char *role, int first, int listed, int patience_ms)
+{
+	char hosts[512] = "";
+	char ports[128] = "";
+	char conninfo[1024];
+	PGconn *conn;
+
+	for (int i = 0; i == 0 || i < listed; i++)
+	{
+		append_option(hosts, sizeof(hosts), (first + i) % n_nodes, "host");
+		append_option(ports, sizeof(ports), (first + i) % n_nodes, "port");
+	}
+	snprintf(conninfo, sizeof(conninfo),
+			 "%s host=%s port=%s user=%s target_session_attrs=%s connect_timeout=3 "
+			 "application_name=torture "
+			 "options='-c client_min_messages=error -c paxos.statement_timeout=%dms'",
+			 conninfos[first], hosts, ports, role, listed > 0 ? "read-write" : "any", patience_ms);
+
+	/* Only a blocking call goes on to the next host after connect_timeout. */
+	conn = PQconnectdb(conninfo);
+	if (PQstatus(conn) == CONNECTION_OK)
+		return conn;
+	PQfinish(conn);
+	return NULL;
+}
+
 bool
 keep_open(PGconn **conn, int node, int patience_ms)
 {
@@ -192,10 +234,17 @@ ask(PGconn **conn, const char *statement, int n, const char *const *values)
 {
 	/* All text, also those that a statement has no use for. */
 	static const Oid text[4] = {25, 25, 25, 25};
+
+	return answer(conn, PQsendQueryParams(*conn, statement, n, text, values, NULL, NULL, 0));
+}
+
+PGresult *
+answer(PGconn **conn, int sent)
+{
 	int64_t deadline = now_us() + PATIENCE_US;
 	PGresult *result = NULL;
 
-	if (PQsendQueryParams(*conn, statement, n, text, values, NULL, NULL, 0))
+	if (sent)
 	{
 		while (!must_end(deadline))
 		{
@@ -245,6 +294,43 @@ judge(const PGresult *r, const char **why)
 	if (strcmp(*why, "40003") == 0 || severity == NULL || strcmp(severity, "ERROR") != 0)
 		return TOLD_UNKNOWN;
 	return TOLD_FAILED;
+}
+
+Outcome
+outcome_of(PGresult *r)
+{
+	const char *why;
+	Outcome outcome = {.told = judge(r, &why)};
+
+	snprintf(outcome.sqlstate, sizeof(outcome.sqlstate), "%s", outcome.told == TOLD_OK ? "-" : why);
+	PQclear(r);
+	return outcome;
+}
+
+Outcome
+execute(PGconn **conn, const char *statement)
+{
+	if (*conn == NULL)
+		return (Outcome){TOLD_FAILED, "lost"};
+	return outcome_of(answer(conn, PQsendQuery(*conn, statement)));
+}
+
+Outcome
+end_block(PGconn **conn, Outcome last)
+{
+	if (last.told == TOLD_OK)
+		return execute(conn, "COMMIT");
+	(void) execute(conn, "ROLLBACK");
+	last.told = TOLD_FAILED;
+	return last;
+}
+
+Outcome
+execute_in_block(PGconn **conn, const char *statement)
+{
+	Outcome begun = execute(conn, "BEGIN");
+
+	return end_block(conn, begun.told == TOLD_OK ? execute(conn, statement) : begun);
 }
 
 int

@@ -77,6 +77,12 @@ extern bool run_clients(const char *program, const Options *options, FILE **hist
 /* A connection to a node; NULL: there is none.  Patience: paxos.statement_timeout. */
 extern PGconn *open_to(int node, int patience_ms);
 
+/*
+ * A connection as this role, or NULL.  The list of hosts has so many nodes, from 'first' on, and asks for a writable server.
+ * With no list (0), it leads to 'first' in whatever state that is.
+ */
+extern PGconn *open_as(const char *role, int first, int listed, int patience_ms);
+
 /* Another, if this one is lost or was never there; false: there is none. */
 extern bool keep_open(PGconn **conn, int node, int patience_ms);
 
@@ -86,7 +92,26 @@ extern bool keep_open(PGconn **conn, int node, int patience_ms);
  */
 extern PGresult *ask(PGconn **conn, const char *statement, int n, const char *const *values);
 
+/* The second half of ask(), for any call of libpq that has returned 'sent'. */
+extern PGresult *answer(PGconn **conn, int sent);
+
 /* What a result says about the command. */
 extern Told judge(const PGresult *r, const char **why);
+
+typedef struct Outcome
+{
+	Told told;
+	char sqlstate[8]; /* "-" after a success */
+} Outcome;
+
+/* Judges a result, and frees it. */
+extern Outcome outcome_of(PGresult *r);
+
+/* Runs a statement, in autocommit or in a transaction block.  The connection may be NULL. */
+extern Outcome execute(PGconn **conn, const char *statement);
+extern Outcome execute_in_block(PGconn **conn, const char *statement);
+
+/* Commits if the block's last statement has succeeded, and rolls back otherwise.  Returns the outcome of the transaction. */
+extern Outcome end_block(PGconn **conn, Outcome last);
 
 #endif /* TALK_H */

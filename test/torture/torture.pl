@@ -1,14 +1,16 @@
 # A torture run: a cluster of real servers, clients on every node, and a nemesis.
 #
 #   torture.pl --bin DIR [--time S] [--seed N] [--nodes 3|5] [--kinds a,b] [--brisk]
-#              [--loopback] [--witness] [--replicated] [--plan] [--user NAME]
+#              [--loopback] [--witness] [--new-objects | --replicated] [--plan] [--user NAME]
 #
 #   --bin       programs of scripts/lib/common.sh build_test_programs
 #   --kinds     only these kinds of faults
 #   --brisk     short faults and short pauses: every kind within two minutes
 #   --loopback  not in namespaces, although we are root
 #   --witness   the last node is a witness, and each kind of fault happens to it first
-#   --replicated  in a replicated database: locks wait across nodes, and reads are linearizable, under read leases
+#   --new-objects after paxos_replicate_new_objects(): locks wait across nodes, and reads are linearizable, under read leases
+#   --replicated  a replicated database whose members leave and join (TortureReplicated.pm), with an application as its
+#               client (TortureApplication.pm).  The other clients need local tables and a node that stays a member
 #   --plan      print the schedule, and end
 #   --user      whom servers run as, if we are root
 #
@@ -36,13 +38,25 @@ use Time::HiRes qw(usleep time);
 use TortureGround;
 
 my %o = (time => 60, seed => 1, nodes => 3, clients => 4, user => (getpwuid $>)[0]);
-GetOptions(\%o, 'time=i', 'seed=i', 'nodes=i', 'bin=s', 'kinds=s', 'loopback', 'witness', 'replicated', 'brisk', 'plan', 'clients=i', 'user=s') or exit 2;
+GetOptions(\%o, 'time=i', 'seed=i', 'nodes=i', 'bin=s', 'kinds=s', 'loopback', 'witness', 'new-objects', 'replicated', 'brisk', 'plan', 'clients=i', 'user=s') or exit 2;
+if ($o{replicated} && ($o{witness} || $o{'new-objects'})) { print STDERR "--replicated excludes --witness and --new-objects\n"; exit 2; }
 my $why_loopback = $o{loopback} ? 'as asked' : TortureGround::enter_namespaces();
 $o{loopback} = 1 if $why_loopback;
 require PaxosCluster;
 require Nemesis;
 require TortureWork;
 require TortureReport;
+require TortureApplication;
+require TortureReplicated;
+
+my @openers;
+if ($o{replicated})
+{
+	no warnings 'once';
+	@openers = sort keys %TortureReplicated::KINDS;
+	%Nemesis::KINDS = (%Nemesis::KINDS, %TortureReplicated::KINDS);
+	delete $Nemesis::KINDS{stop_client};		# there are no clients with locks
+}
 
 # A test's END of PaxosCluster removes directories; a torture run keeps or
 # removes as a whole (scripts/torture).
@@ -89,7 +103,7 @@ sub main
 		slow_disk => -e "$o{bin}/slow_disk.so" ? "$o{bin}/slow_disk.so" : undef);
 	$ground = $o{loopback} ? TortureGround::Loopback->new(%g) : TortureGround::Namespaces->new(%g);
 
-	say_("torture: $o{nodes} nodes, " . ($o{witness} ? 'a witness among them, ' : '') . ($o{replicated} ? 'a replicated database, ' : '') . "$o{time} s, seed $o{seed}, " . ($o{loopback} ? "on loopback ($why_loopback)" : 'each in its own network namespace'));
+	say_("torture: $o{nodes} nodes, " . ($o{witness} ? 'a witness among them, ' : '') . ($o{replicated} ? 'a replicated database, ' : $o{'new-objects'} ? 'new objects replicated, ' : '') . "$o{time} s, seed $o{seed}, " . ($o{loopback} ? "on loopback ($why_loopback)" : 'each in its own network namespace'));
 	$cluster = PaxosCluster->new(nodes => $o{nodes}, fsync => 1, ground => $ground, relay => $o{loopback}, impatient => 1, initdb => ['--wal-segsize=4'], prepare => \&prepare_node,
 		conf => <<'END');
 max_wal_size = 128MB
@@ -107,7 +121,7 @@ END
 	say_("  NOT HERE: $_: $ground->{missing}{$_}") for sort keys %{ $ground->{missing} };
 
 	my $nemesis = Nemesis->new(cluster => $cluster, ground => $ground, seed => $o{seed}, seconds => $o{time}, log => \&note_, leader => \&leader,
-		witness => (grep { $_->{witness} } $cluster->nodes)[0] // undef, kinds => [ split /,/, $o{kinds} // '' ], brisk => $o{brisk});
+		witness => (grep { $_->{witness} } $cluster->nodes)[0] // undef, kinds => [ split /,/, $o{kinds} // '' ], openers => \@openers, brisk => $o{brisk});
 	say_("  left out: $_ ($nemesis->{left_out}{$_})") for sort keys %{ $nemesis->{left_out} };
 	open my $f, '>', "$dir/schedule" or die $!;
 	print $f $nemesis->schedule;
@@ -115,14 +129,15 @@ END
 	say_("schedule (of what is drawn in advance):\n" . $nemesis->schedule);
 	return if $o{plan};
 
-	wrong($_) for $ground->prove($cluster);
+	# That takes half as long as a short run, and the other kinds of runs have the same ground.
+	wrong($_) for $o{replicated} ? () : $ground->prove($cluster);
 
 	# ---- the run -------------------------------------------------------------
-	$work = TortureWork->new(cluster => $cluster, ground => $ground, dir => $dir, clients => $o{clients}, seed => $o{seed}, bin => $o{bin}, brisk => $o{brisk});
+	$work = ($o{replicated} ? 'TortureApplication' : 'TortureWork')->new(cluster => $cluster, ground => $ground, dir => $dir, clients => $o{clients}, seed => $o{seed}, bin => $o{bin}, brisk => $o{brisk});
 	$work->prepare;
 
 	# Not earlier: the clients also have objects that are each node's own.
-	if ($o{replicated})
+	if ($o{'new-objects'})
 	{
 		$cluster->node(1)->sql('SELECT paxos_replicate_new_objects()');
 		$cluster->await_equal(grep { !$_->{witness} } $cluster->nodes);
@@ -144,12 +159,13 @@ END
 	note_('everything is taken back');
 	$nemesis->heal;
 	my $healed = PaxosCluster::now();
+	my $patience = $work->{patience} = $nemesis->{given_up} ? 5 : 90;
 	while (my @unserved = $work->unserved($healed))
 	{
 		$nemesis->supervise(PaxosCluster::now() - $run_began);
-		if (PaxosCluster::now() > $healed + 90)
+		if (PaxosCluster::now() > $healed + $patience)
 		{
-			wrong('no service on every node within 90 s after everything was taken back: node ' . join(', ', @unserved));
+			wrong("no service on every node within $patience s after everything was taken back: node " . join(', ', @unserved));
 			say_states();
 			last;
 		}
@@ -159,7 +175,7 @@ END
 	note_(sprintf('service on every node after %.2f s', $recovered)) unless @wrong;
 	usleep(1_000_000);
 	$nemesis->supervise(PaxosCluster::now() - $run_began);
-	wrong('no node has read under a lease') if $o{replicated} && !grep { $_->sql('SELECT lease_reads FROM paxos.stats') } $cluster->alive;
+	wrong('no node has read under a lease') if $o{'new-objects'} && !grep { $_->sql('SELECT lease_reads FROM paxos.stats') } $cluster->alive;
 	wrong($_) for $work->stop;
 	wrong($_) for @{ $nemesis->{complaints} // [] };
 

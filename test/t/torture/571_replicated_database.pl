@@ -11,7 +11,7 @@ my $dir = "$ENV{PAXOS_WORK}/torture-replicated-$$";
 mkdir $dir or die "$dir: $!\n";
 local $ENV{PAXOS_WORK} = $dir;
 open my $out, '-|', $^X, dirname(__FILE__) . '/../../torture/torture.pl', '--bin', dirname($ENV{PAXOS_LOAD}),
-  qw(--replicated --loopback --brisk --time 60 --seed 4)
+  qw(--new-objects --loopback --brisk --time 60 --seed 4)
   or die "fork: $!\n";
 my @lines = <$out>;
 close $out;
