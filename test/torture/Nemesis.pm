@@ -396,7 +396,7 @@ sub set_clock
 
 new(cluster, ground, seed, seconds, kinds => [..], brisk, witness => node, log => code, leader => code):
 kinds limits the catalogue, brisk makes faults and pauses short.  With openers => [..], each act begins with one of
-those kinds, and the others only accompany them.  Before the first step 'clients' has to be
+those kinds, and the others only accompany them.  Even the shortest run has each opener once.  Before the first step 'clients' has to be
 there, a TortureWork.
 
 =cut
@@ -427,7 +427,7 @@ sub make_plan
 	my %opens = map { $_ => 1 } @{ $self->{openers} // [] };
 	my @openers = grep { $opens{$_} } @{ $self->{kinds} };
 	my @in_acts = grep { !$KINDS{$_}{beside} && !$opens{$_} } @{ $self->{kinds} };
-	while ((@in_acts || @openers) && $t < $self->{seconds} - 6)
+	while ((@in_acts || @openers) && $t < $self->{seconds} - 6 || @{ $self->{acts} // [] } < @openers)
 	{
 		my $count = $r->below(100) < 50 ? 1 : $r->below(100) < 70 ? 2 : 3;
 		my $act_ends = $t;

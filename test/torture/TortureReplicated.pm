@@ -117,6 +117,7 @@ sub begin_change
 			sql => "SELECT paxos_barrier(); SELECT \$\$$add\$\$ WHERE NOT EXISTS (SELECT $member) \\gexec\nSELECT node_id $member;\nSELECT voter $member",
 		},
 	];
+	$fault->{restarted} = [$node];
 	$fault->{tries} = 0;
 	$fault->{next} = 0;
 	return 1;

@@ -24,8 +24,8 @@ sub check
 	my %ended = %{ $self->{nemesis}{starts} // {} };
 	for my $f (@{ $self->{nemesis}{done} })
 	{
-		$ended{ $_->{number} }++ for @{ $f->{restarted} // [] };
-		next if $f->{skipped} || $f->{kind} !~ /^(kill_|end_role|restart_|remove_|power_cut|disk_full)/;
+		$ended{ $_->{number} } += 2 for @{ $f->{restarted} // [] };		# up to all four workers
+		next if $f->{skipped} || $f->{kind} !~ /^(kill_|end_role|restart_|power_cut|disk_full)/;
 		$ended{ $_->{number} }++ for @{ $f->{nodes} };
 	}
 	return ($self->{work}->check(%ended), $self->check_leaks);

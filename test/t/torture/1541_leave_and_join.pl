@@ -12,7 +12,7 @@ my $dir = "$ENV{PAXOS_WORK}/torture-application-$$";
 mkdir $dir or die "$dir: $!\n";
 local $ENV{PAXOS_WORK} = $dir;
 open my $out, '-|', $^X, dirname(__FILE__) . '/../../torture/torture.pl', '--bin', dirname($ENV{PAXOS_LOAD}),
-  qw(--replicated --loopback --brisk --time 30 --seed 1 --kinds), join(',', @kinds)
+  qw(--replicated --loopback --brisk --time 20 --seed 1 --kinds), join(',', @kinds)
   or die "fork: $!\n";
 my @lines = <$out>;
 close $out;
