@@ -402,11 +402,12 @@ paxos_have_free_procs(int n)
 #endif
 
 /*
- * The index of the table's primary key, not deferrable; or InvalidOid.  rel->rd_pkindex is right only until the next
+ * The index of the table's primary key, neither deferrable nor WITHOUT OVERLAPS; or InvalidOid.  rel->rd_pkindex is right only until the next
  * lock is taken or cache is asked: the relation may be read anew there, as after an ANALYZE, and has forgotten it.
  */
 #if PG_VERSION_NUM >= 180000
-#define PaxosPrimaryKeyIndex(rel) RelationGetPrimaryKeyIndex((rel), false)
+#include "base/primary_key.h"
+#define PaxosPrimaryKeyIndex(rel) paxos_unless_exclusion(RelationGetPrimaryKeyIndex((rel), false))
 #else
 #define PaxosPrimaryKeyIndex(rel) RelationGetPrimaryKeyIndex(rel)
 #endif
@@ -507,6 +508,50 @@ paxos_have_free_procs(int n)
 #define PaxosSlotMarkLost(slot) ((slot)->data.invalidated_at = Max((slot)->data.restart_lsn, 1))
 #define PaxosSlotIsLost(slot) ((slot)->data.invalidated_at != InvalidXLogRecPtr)
 #define PaxosIsParallelSubscriber() false
+#endif
+
+/* Values of AlterTableType and ConstrType that not all versions have. */
+#if PG_VERSION_NUM < 160000
+#define PAXOS_HAS_RECURSING_SUBCOMMANDS
+#endif
+#if PG_VERSION_NUM < 180000
+#define PAXOS_HAS_CHECK_NOT_NULL
+#endif
+#if PG_VERSION_NUM >= 170000
+#define PAXOS_HAS_SET_EXPRESSION
+#define PaxosSetsExpression(cmd) ((cmd)->subtype == AT_SetExpression)
+#else
+#define PaxosSetsExpression(cmd) false
+#endif
+#if PG_VERSION_NUM >= 180000
+#define PAXOS_HAS_NOT_ENFORCED
+#endif
+
+/* Can the AlterTableCmd give a column other values, and create its indexes and constraints again? */
+#define PaxosRebuildsColumn(cmd) ((cmd)->subtype == AT_AlterColumnType || PaxosSetsExpression(cmd))
+
+/* Of an AlterTableCmd: is it ALTER CONSTRAINT ... [NOT] ENFORCED, and is it the form without NOT? */
+#if PG_VERSION_NUM >= 180000
+#define PaxosAltersEnforcement(cmd)          \
+	((cmd)->subtype == AT_AlterConstraint && \
+	 ((ATAlterConstraint *) (cmd)->def)->alterEnforceability)
+#define PaxosEnforces(cmd) \
+	(PaxosAltersEnforcement(cmd) && ((ATAlterConstraint *) (cmd)->def)->is_enforced)
+#define PaxosNamesDeferrability(change) ((change)->alterDeferrability)
+#else
+#define PaxosAltersEnforcement(cmd) false
+#define PaxosEnforces(cmd) false
+#define PaxosNamesDeferrability(change) true
+#endif
+
+/* Of a Constraint.  The second gives it the [NOT] ENFORCED that follows it in a column's definition. */
+#if PG_VERSION_NUM >= 180000
+#define PaxosClauseIsEnforced(c) ((c)->is_enforced)
+#define PaxosTakeEnforcement(c, attribute) \
+	((c)->is_enforced &= (attribute)->contype != CONSTR_ATTR_NOT_ENFORCED)
+#else
+#define PaxosClauseIsEnforced(c) true
+#define PaxosTakeEnforcement(c, attribute) ((void) 0)
 #endif
 
 #endif /* PAXOS_COMPAT_H */
