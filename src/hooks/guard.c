@@ -64,6 +64,7 @@
 #include "base/utility.h"
 #include "convert/conversion_lock.h"
 #include "ddl/bindings/loadable.h"
+#include "ddl/catalog/kinds.h"
 #include "ddl/catalog/object.h"
 #include "ddl/origin/alter.h"
 #include "ddl/origin/events.h"
@@ -390,6 +391,7 @@ route_statement(PaxosUtility *u)
 	List *parts;
 	bool warns;
 
+	paxos_require_known_statement(parse);
 	if (paxos_alters_replicated_large_objects(parse))
 	{
 		paxos_utility_next(u);

@@ -31,6 +31,7 @@
 
 #include "base/settings.h"
 #include "base/utility.h"
+#include "ddl/catalog/kinds.h"
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/object_name.h"
 #include "ddl/catalog/object_use.h"
@@ -43,8 +44,6 @@
 #define NEEDS_UPGRADE \
 	"Version 1.2 has replicated the database.  Call paxos_replicate_database() again to replicate such objects."
 
-static const NodeTag need_library[] = {T_CreateAmStmt, T_CreatePLangStmt, T_CreateTransformStmt,
-									   T_SecLabelStmt};
 static const NodeTag need_upgrade[] = {T_CreateFdwStmt, T_CreateForeignServerStmt,
 									   T_CreateUserMappingStmt, T_CreateForeignTableStmt,
 									   T_ImportForeignSchemaStmt};
@@ -228,11 +227,8 @@ paxos_unreplicated_check(Node *stmt)
 		check_multiranges((GrantStmt *) stmt);
 	if (!paxos_utility_is_ddl(stmt) || !paxos_replicates_all_ddl())
 		return false;
-	for (int i = 0; i < lengthof(need_library); i++)
-	{
-		if (nodeTag(stmt) == need_library[i])
-			reject(CreateCommandName(stmt), NEEDS_LIBRARY);
-	}
+	if (paxos_statement_treatment(nodeTag(stmt)) == PAXOS_KIND_REJECTED)
+		reject(CreateCommandName(stmt), NEEDS_LIBRARY);
 	for (int i = 0; i < lengthof(need_upgrade); i++)
 	{
 		if (nodeTag(stmt) == need_upgrade[i] && !paxos_replicates_recent_ddl())

@@ -46,6 +46,7 @@
 #include "utils/syscache.h"
 #include "utils/typcache.h"
 
+#include "ddl/catalog/kinds.h"
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/deparse/catalog.h"
@@ -208,6 +209,7 @@ deparse_domain(StringInfo out, const ObjectAddress *domain, List **more)
 		appendStringInfoString(out, " NOT NULL");
 	ReleaseSysCache(tuple);
 
+	paxos_require_known_domain(domain->objectId);
 	catalog = table_open(ConstraintRelationId, AccessShareLock);
 	ScanKeyInit(&key[0], Anum_pg_constraint_conrelid, BTEqualStrategyNumber, F_OIDEQ,
 				ObjectIdGetDatum(InvalidOid));
@@ -387,6 +389,7 @@ definition_of(const ObjectAddress *object, bool exact)
 			deparse_type(&out, object, exact);
 			break;
 		case RelationRelationId:
+			paxos_require_known_relation(object->objectId);
 			if (paxos_object_is_sequence(object))
 				appendStringInfoString(&out, paxos_sequence_definition(object));
 			else if (paxos_deparse_catalog_object(&out, object))
