@@ -10,6 +10,7 @@
  */
 #include "postgres.h"
 
+#include "catalog/pg_attribute.h"
 #include "catalog/pg_type.h"
 #include "fmgr.h"
 #include "miscadmin.h"
@@ -337,6 +338,12 @@ columns_from_json(PaxosApiTable *t, const char *what, const OpName *ops, uint8 p
 		uint8 op;
 		PaxosApiColumn *c =
 			resolve_name(t, what, ops, plain, v.val.string.val, v.val.string.len, &op);
+
+		/* The stored row has a null there. */
+		if (c->generated && get_attgenerated(t->relid, c->attnum) != ATTRIBUTE_GENERATED_STORED)
+			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+							errmsg("%s cannot name virtual generated column \"%s\"", what, c->name),
+							errhint("Use INSERT, UPDATE or DELETE.")));
 
 		/* The same column twice: a contradiction, except between conditions. */
 		if (ops != condition_ops)

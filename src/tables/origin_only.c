@@ -450,7 +450,7 @@ paxos_column_is_origin_only(TupleDesc desc, AttrNumber attnum)
 
 /*
  * The receiver would not normalize a value that it computes.  And PostgreSQL 15 stores any value that an update of a parent
- * gives to a column which is generated only in the child.
+ * gives to a column which is generated only in the child.  A virtual column has no values.
  */
 bool
 paxos_column_is_in_snapshot(TupleDesc desc, AttrNumber attnum)
@@ -458,8 +458,7 @@ paxos_column_is_in_snapshot(TupleDesc desc, AttrNumber attnum)
 	const FormData_pg_attribute *att = TupleDescAttr(desc, attnum - 1);
 
 	return att->attgenerated == '\0' ||
-		   (att->attgenerated == ATTRIBUTE_GENERATED_STORED && !att->attisdropped) ||
-		   paxos_column_is_origin_only(desc, attnum);
+		   (att->attgenerated == ATTRIBUTE_GENERATED_STORED && !att->attisdropped);
 }
 
 static bool

@@ -20,6 +20,7 @@
 #include "executor/executor.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
+#include "rewrite/rewriteHandler.h"
 #include "utils/builtins.h"
 #include "utils/datum.h"
 #include "utils/inval.h"
@@ -29,6 +30,7 @@
 #include "utils/rel.h"
 #include "utils/syscache.h"
 
+#include "base/compat.h"
 #include "base/error.h"
 #include "base/invalidation.h"
 #include "base/once.h"
@@ -55,9 +57,9 @@ invalidate(Datum arg, Oid relid)
 }
 
 static List *
-add_arguments(List *arguments, const char *expression)
+add_arguments(List *arguments, Node *expression)
 {
-	return list_concat(arguments, paxos_nesting_parsed_arguments(stringToNode(expression)));
+	return list_concat(arguments, paxos_nesting_parsed_arguments(expression));
 }
 
 static List *
@@ -71,7 +73,7 @@ of_generated_columns(TupleDesc desc)
 
 		if (TupleDescAttr(desc, def->adnum - 1)->attgenerated != '\0' &&
 			!paxos_column_is_origin_only(desc, def->adnum))
-			arguments = add_arguments(arguments, def->adbin);
+			arguments = add_arguments(arguments, stringToNode(def->adbin));
 	}
 	return arguments;
 }
@@ -86,7 +88,8 @@ of_constraints_and_indexes(Relation rel)
 	for (int i = 0; constr != NULL && i < constr->num_check; i++)
 	{
 		if (!paxos_check_is_origin_only(&constr->check[i]))
-			arguments = add_arguments(arguments, constr->check[i].ccbin);
+			arguments = add_arguments(
+				arguments, PaxosExpandGenerated(stringToNode(constr->check[i].ccbin), rel));
 	}
 	foreach (lc, RelationGetIndexList(rel))
 	{
