@@ -5,7 +5,7 @@
  * The set names each row by the text of some columns (tables/row_identity.c), and equal rows as often as it changes
  * them.  All rows are found before the first is changed, so a new version is never mistaken for an old row.
  *
- * Any B-tree index on such columns will do, and each node chooses for itself.  If there is none, or it returns too many
+ * Any B-tree index on such columns will do, or that of a key WITHOUT OVERLAPS, and each node chooses for itself.  If there is none, or it returns too many
  * other rows, one sequential scan finds all rows of the set.  So the time never grows with the product of the sizes of
  * set and table.  A hash table of up to maintenance_work_mem holds the wanted rows.  Those that do not fit are matched
  * with the rows of the sequential scan by sorting (apply/match_rows.c).
@@ -220,13 +220,21 @@ identifies(const PaxosIdentityColumns *columns, AttrNumber attnum)
 	return false;
 }
 
+/* A key WITHOUT OVERLAPS has no empty ranges, so a row overlaps itself and no other. */
+static bool
+is_temporal_key(Relation index)
+{
+	return index->rd_index->indisunique && index->rd_index->indisexclusion;
+}
+
 /* How many of its first columns can be searched for.  0 if the index may lack the row. */
 static int
 searchable_columns(Relation index, const PaxosIdentityColumns *columns)
 {
 	int n = 0;
 
-	if (index->rd_rel->relam != BTREE_AM_OID || !index->rd_index->indisvalid ||
+	if ((index->rd_rel->relam != BTREE_AM_OID && !is_temporal_key(index)) ||
+		!index->rd_index->indisvalid ||
 		!heap_attisnull(index->rd_indextuple, Anum_pg_index_indpred, NULL))
 		return 0;
 	while (n < IndexRelationGetNumberOfKeyAttributes(index) &&
@@ -254,6 +262,24 @@ best_index(PaxosApplyTable *t, const PaxosIdentityColumns *columns, int *n_keys)
 		}
 	}
 	return best;
+}
+
+static void
+init_temporal_scan_key(ScanKey key, Relation index, int column, TupleTableSlot *row)
+{
+	Oid *operators;
+	Oid *functions;
+	uint16 *strategies;
+	bool isnull;
+	Datum value = slot_getattr(row, index->rd_index->indkey.values[column], &isnull);
+
+	RelationGetExclusionInfo(index, &operators, &functions, &strategies);
+	if (isnull)
+		ScanKeyEntryInitialize(key, SK_ISNULL | SK_SEARCHNULL, column + 1, InvalidStrategy,
+							   InvalidOid, InvalidOid, InvalidOid, (Datum) 0);
+	else
+		ScanKeyEntryInitialize(key, 0, column + 1, strategies[column], InvalidOid,
+							   index->rd_indcollation[column], functions[column], value);
 }
 
 static void
@@ -290,7 +316,12 @@ search_index(PaxosFinder *f, PaxosApplyTable *t, TupleTableSlot *key, Wanted *w)
 		return;
 	}
 	for (int i = 0; i < n_keys; i++)
-		init_scan_key(&keys[i], index, i, key);
+	{
+		if (is_temporal_key(index))
+			init_temporal_scan_key(&keys[i], index, i, key);
+		else
+			init_scan_key(&keys[i], index, i, key);
+	}
 
 	f->misses_left -= w->found.n;
 	w->found.n = 0;

@@ -18,12 +18,14 @@
 #include "parser/parse_collate.h"
 #include "parser/parse_expr.h"
 #include "parser/parse_relation.h"
+#include "rewrite/rewriteHandler.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
 #include "apply/limits.h"
+#include "base/compat.h"
 #include "tables/parsed_text.h"
 #include "values/nesting.h"
 #include "values/row_size.h"
@@ -130,6 +132,13 @@ add_subcommand(Evaluated *e, const AlterTableCmd *cmd)
 			e->changed_columns = lappend(e->changed_columns, makeString(cmd->name));
 			e->conversions = lappend(e->conversions, column->raw_default);
 			break;
+#ifdef PAXOS_HAS_SET_EXPRESSION
+		case AT_SetExpression:
+			e->changed_columns = lappend(e->changed_columns, makeString(cmd->name));
+			e->expressions = lappend(e->expressions, cmd->def);
+			e->inherited = lappend(e->inherited, cmd->def);
+			break;
+#endif
 		case AT_ValidateConstraint:
 			e->validates = true;
 			break;
@@ -168,7 +177,8 @@ parsed_arguments(Relation rel, List *expressions, List *changed_columns, const c
 			continue;
 		expr = transformExpr(pstate, copyObject(expr), EXPR_KIND_OTHER);
 		assign_expr_collations(pstate, expr);
-		arguments = list_concat(arguments, paxos_nesting_parsed_arguments(expr));
+		arguments =
+			list_concat(arguments, paxos_nesting_parsed_arguments(PaxosExpandGenerated(expr, rel)));
 	}
 	free_parsestate(pstate);
 	return arguments;

@@ -668,7 +668,7 @@ can_create_index(const Node *stmt)
 	{
 		const AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
 
-		if (cmd->subtype == AT_AlterColumnType ||
+		if (PaxosRebuildsColumn(cmd) ||
 			(cmd->subtype == AT_AddConstraint &&
 			 castNode(Constraint, cmd->def)->contype == CONSTR_EXCLUSION))
 			return true;

@@ -290,6 +290,31 @@ explain(PaxosUtility *u)
 	return true;
 }
 
+/*
+ * SET ACCESS METHOD DEFAULT of an ordinary table means what CREATE TABLE would choose.  For a partitioned table it only
+ * removes the method that its partitions get.
+ */
+static void
+name_default_access_method(PaxosUtility *u)
+{
+	AlterTableStmt *stmt = (AlterTableStmt *) u->pstmt->utilityStmt;
+	ListCell *lc;
+
+	foreach (lc, effective_am_is_paxos(NULL) ? stmt->cmds : NIL)
+	{
+		const AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
+		bool is_local;
+
+		if (cmd->subtype != AT_SetAccessMethod || cmd->name != NULL ||
+			!RELKIND_HAS_TABLE_AM(get_rel_relkind(RangeVarGetRelid(stmt->relation, NoLock, true))))
+			continue;
+		is_local = creating_extension || is_temporary(stmt->relation);
+		stmt = (AlterTableStmt *) paxos_utility_copy(u);
+		list_nth_node(AlterTableCmd, stmt->cmds, foreach_current_index(lc))->name =
+			pstrdup(is_local ? DEFAULT_TABLE_ACCESS_METHOD : AM_NAME);
+	}
+}
+
 /* ALTER TABLE ... SET ACCESS METHOD paxos of an ordinary table. */
 static bool
 becomes_consensus(AlterTableStmt *stmt)
@@ -300,8 +325,8 @@ becomes_consensus(AlterTableStmt *stmt)
 	{
 		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
 
-		if (cmd->subtype == AT_SetAccessMethod &&
-			strcmp(cmd->name ? cmd->name : default_table_access_method, AM_NAME) == 0)
+		if (cmd->subtype == AT_SetAccessMethod && cmd->name != NULL &&
+			strcmp(cmd->name, AM_NAME) == 0)
 			return true;
 	}
 	return false;
@@ -766,9 +791,10 @@ paxos_handle_statement(PaxosUtility *u)
 			if (paxos_partition_adopt(u, (AlterTableStmt *) parse))
 				return paxos_alter_statement(u);
 			check_alter_table((AlterTableStmt *) parse);
-			if (!becomes_consensus((AlterTableStmt *) parse))
+			name_default_access_method(u);
+			if (!becomes_consensus((AlterTableStmt *) u->pstmt->utilityStmt))
 				return false;
-			paxos_become_alter(u, (AlterTableStmt *) parse);
+			paxos_become_alter(u, (AlterTableStmt *) u->pstmt->utilityStmt);
 			return true;
 		case T_RenameStmt:
 			refuse_name(((RenameStmt *) parse)->relation, "RENAME", NULL);

@@ -21,6 +21,7 @@
 #include "utils/rel.h"
 
 #include "base/command_text.h"
+#include "base/compat.h"
 #include "ddl/apply/inheritance.h"
 #include "ddl/apply/statement.h"
 #include "ddl/catalog/object.h"
@@ -100,11 +101,33 @@ paxos_alter_lock_mode(const PaxosDdlOp *op)
 	return mode_of_statements(paxos_parse_command_text(op->sql));
 }
 
+static bool
+rebuilds_column(const Node *stmt)
+{
+	ListCell *lc;
+
+	foreach (lc, IsA(stmt, AlterTableStmt) ? ((const AlterTableStmt *) stmt)->cmds : NIL)
+	{
+		if (PaxosRebuildsColumn(lfirst_node(AlterTableCmd, lc)))
+			return true;
+	}
+	return false;
+}
+
+/* Of a statement about one foreign key: does it need all of the key's tables for itself? */
+static bool
+needs_both_ends(const Node *stmt)
+{
+	const AlterTableCmd *cmd = linitial(castNode(AlterTableStmt, (Node *) stmt)->cmds);
+
+	return cmd->subtype == AT_DropConstraint || PaxosAltersEnforcement(cmd);
+}
+
 bool
 paxos_alter_needs_partners(const Node *stmt)
 {
 	return has_clause(stmt, AT_DropConstraint) || has_clause(stmt, AT_DropColumn) ||
-		   has_clause(stmt, AT_AlterColumnType);
+		   rebuilds_column(stmt);
 }
 
 static bool
@@ -112,15 +135,14 @@ may_change_foreign_key(const Node *stmt, Oid table)
 {
 	ListCell *lc;
 
-	if (!has_clause(stmt, AT_AlterColumnType) || has_clause(stmt, AT_DropConstraint) ||
+	if (!rebuilds_column(stmt) || has_clause(stmt, AT_DropConstraint) ||
 		has_clause(stmt, AT_DropColumn))
 		return paxos_alter_needs_partners(stmt);
 	foreach (lc, ((const AlterTableStmt *) stmt)->cmds)
 	{
 		const AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
 
-		if (cmd->subtype == AT_AlterColumnType &&
-			paxos_fkey_has_column(table, get_attnum(table, cmd->name)))
+		if (PaxosRebuildsColumn(cmd) && paxos_fkey_has_column(table, get_attnum(table, cmd->name)))
 			return true;
 	}
 	return false;
@@ -218,8 +240,7 @@ mode_of_table(const PaxosDdlOp *op, List *statements, int position)
 		case PAXOS_DDL_FOREIGN_KEY:
 			if (has_clause(linitial_node(RawStmt, statements)->stmt, AT_ValidateConstraint))
 				return position > 0 ? RowShareLock : ShareUpdateExclusiveLock;
-			if (position > 0 &&
-				!has_clause(linitial_node(RawStmt, statements)->stmt, AT_DropConstraint))
+			if (position > 0 && !needs_both_ends(linitial_node(RawStmt, statements)->stmt))
 				return ShareRowExclusiveLock;
 			return mode_of_statements(statements);
 		case PAXOS_DDL_CREATE_OBJECT:

@@ -28,6 +28,24 @@ sub cluster
 	return $cluster;
 }
 
+# The same, but both databases have run the script before the first one is converted.
+sub converted_cluster
+{
+	my ($script) = @_;
+	my $cluster = PaxosCluster->new(nodes => 3);
+	$cluster->await_followers;
+	$cluster->node(1)->sql('CREATE DATABASE plain');
+	$cluster->node(1)->sql($script, database => $_) for 'postgres', 'plain';
+	$cluster->node(1)->sql('SELECT paxos_replicate_database()');
+	$cluster->await_equal;
+	return $cluster;
+}
+
+sub major_version
+{
+	return qx('$PaxosCluster::BINDIR/pg_config' --version) =~ / (\d+)/ ? $1 : die "pg_config names no version\n";
+}
+
 sub transcript
 {
 	my ($node, $database, $script) = @_;

@@ -62,6 +62,7 @@
 #include "ddl/apply/names.h"
 #include "ddl/apply/object.h"
 #include "ddl/apply/origin_only.h"
+#include "ddl/apply/published.h"
 #include "ddl/apply/statement.h"
 #include "ddl/apply/temporary.h"
 #include "ddl/apply/trigger.h"
@@ -707,10 +708,8 @@ sqlstate_of(Node *node, Oid table)
 				one = without_default((ColumnDef *) cmd->def) ? ERRCODE_NOT_NULL_VIOLATION
 															  : ERRCODE_DATA_EXCEPTION;
 				break;
-			case AT_AlterColumnType:
-				one = ERRCODE_DATA_EXCEPTION;
-				break;
 			default:
+				one = PaxosRebuildsColumn(cmd) ? ERRCODE_DATA_EXCEPTION : 0;
 				break;
 		}
 		if (one != 0)
@@ -886,6 +885,7 @@ run_one(const PaxosDdlOp *op, Node *stmt, Oid table)
 	bool clones = paxos_has_cloned_triggers(table);
 	const char *local_user = local_user_of_rows(stmt, table);
 	List *keys = paxos_fkey_remember_indexes(stmt, table);
+	List *publications;
 	Oid user;
 	int security;
 
@@ -895,6 +895,7 @@ run_one(const PaxosDdlOp *op, Node *stmt, Oid table)
 	/* The order of these matters even if they update different catalog rows, as for a table and its column. */
 	if (IsA(stmt, GrantStmt))
 		paxos_lock_object_for_apply(AttributeRelationId, table, ExclusiveLock);
+	publications = paxos_publications_hide(stmt, table);
 	GetUserIdAndSecContext(&user, &security);
 	if ((op->flags & PAXOS_DDL_AS_OWNER) != 0)
 		SetUserIdAndSecContext(paxos_ddl_role_here(op->owner),
@@ -932,6 +933,7 @@ run_one(const PaxosDdlOp *op, Node *stmt, Oid table)
 	}
 	PG_END_TRY();
 	SetUserIdAndSecContext(user, security);
+	paxos_publications_show(publications);
 	paxos_fkey_choose_indexes(keys);
 }
 

@@ -25,6 +25,7 @@
 #include "utils/syscache.h"
 
 #include "base/catalog_scan.h"
+#include "base/compat.h"
 #include "base/error.h"
 #include "base/stand_aside.h"
 #include "base/version.h"
@@ -186,8 +187,7 @@ choices_of(const AlterTableStmt *stmt, Oid table, bool referenced)
 	{
 		const AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
 
-		foreach (lt, cmd->subtype == AT_AlterColumnType ? find_all_inheritors(table, NoLock, NULL)
-														: NIL)
+		foreach (lt, PaxosRebuildsColumn(cmd) ? find_all_inheritors(table, NoLock, NULL) : NIL)
 		{
 			Oid relid = lfirst_oid(lt);
 
@@ -299,10 +299,12 @@ paxos_fkey_choose_indexes(const List *remembered)
 
 /* ---- statements about keys ---- */
 
-/* By the names that the tables have here. */
+/* Adds or enforces a key, which validates it.  By the names that the tables have here. */
 static void
-add_at_slot(const PaxosDdlOp *op, AlterTableStmt *stmt, Oid table, Oid parent)
+establish_key(const PaxosDdlOp *op, AlterTableStmt *stmt, Oid table, Oid parent)
 {
+	bool adds = paxos_adds_foreign_key((Node *) stmt);
+
 	/* The result of a command is filtered by the session that receives it (ddl/origin/retry.c). */
 	bool hides_key = !paxos_applying && !paxos_role_reads_table(table, paxos_issuer());
 	ListCell *lc;
@@ -310,10 +312,14 @@ add_at_slot(const PaxosDdlOp *op, AlterTableStmt *stmt, Oid table, Oid parent)
 	for_each_from(lc, paxos_with_partitions(parent), 1)(void)
 		paxos_lock_for_apply(lfirst_oid(lc), ShareRowExclusiveLock);
 	stmt->relation = paxos_range_var(table);
-	paxos_fkey_added(stmt)->pktable = paxos_range_var(parent);
+	if (adds)
+		paxos_fkey_added(stmt)->pktable = paxos_range_var(parent);
 	PG_TRY();
 	{
-		add_with_named_index(stmt, op->sql);
+		if (adds)
+			add_with_named_index(stmt, op->sql);
+		else
+			paxos_ddl_run_statement((Node *) stmt, op->sql);
 	}
 	PG_CATCH();
 	{
@@ -354,8 +360,8 @@ paxos_fkey_apply_clause(const PaxosDdlOp *op, Node *stmt)
 	if (table != paxos_table_relid(op->table_ids[0]))
 		paxos_ddl_name_differs("relation", quote_qualified_identifier(alter->relation->schemaname,
 																	  alter->relation->relname));
-	add_at_slot(op, alter, table,
-				paxos_alter_table_named(op, paxos_fkey_added(alter)->pktable, InvalidOid));
+	establish_key(op, alter, table,
+				  paxos_alter_table_named(op, paxos_fkey_added(alter)->pktable, InvalidOid));
 	return true;
 }
 
@@ -432,7 +438,7 @@ paxos_fkey_apply(const PaxosDdlOp *op, List *statements, Oid relid)
 
 		/* The table is empty.  The query that validates it would look up its operators again, with this node's casts. */
 		paxos_fkey_added(stmt)->skip_validation = true;
-		add_at_slot(op, stmt, relid, parent);
+		establish_key(op, stmt, relid, parent);
 	}
 }
 
@@ -463,7 +469,7 @@ paxos_fkey_apply_alter(const PaxosDdlOp *op)
 						paxos_err_decided()));
 	if (cmd->subtype == AT_AddConstraint)
 	{
-		add_at_slot(op, stmt, tables[0], tables[1]);
+		establish_key(op, stmt, tables[0], tables[1]);
 		return;
 	}
 	name = drop ? cmd->name : ((PaxosAlterConstraint *) cmd->def)->conname;
@@ -478,6 +484,11 @@ paxos_fkey_apply_alter(const PaxosDdlOp *op)
 						errmsg("constraint \"%s\" of relation \"%s\" does not exist", name,
 							   get_rel_name(tables[0])),
 						paxos_err_decided()));
+	}
+	if (PaxosEnforces(cmd))
+	{
+		establish_key(op, stmt, tables[0], tables[1]);
+		return;
 	}
 	if (!drop)
 	{

@@ -136,7 +136,7 @@ tables_simplified_by(const AlterTableCmd *cmd, Oid table)
 	List *tables;
 	Oid other;
 
-	if (cmd->subtype == AT_SetNotNull || cmd->subtype == AT_AlterColumnType ||
+	if (cmd->subtype == AT_SetNotNull || PaxosRebuildsColumn(cmd) ||
 		(cmd->subtype == AT_AddConstraint && ((Constraint *) cmd->def)->contype == CONSTR_PRIMARY))
 		return find_all_inheritors(table, NoLock, NULL);
 	if (cmd->subtype != AT_AttachPartition || get_rel_relkind(table) != RELKIND_PARTITIONED_TABLE)

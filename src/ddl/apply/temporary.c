@@ -24,6 +24,7 @@
 #include "utils/lsyscache.h"
 
 #include "base/address_list.h"
+#include "base/compat.h"
 #include "ddl/apply/temporary.h"
 #include "ddl/bindings/reparse.h"
 #include "ddl/catalog/cascade.h"
@@ -154,7 +155,7 @@ computes_values(const AlterTableCmd *cmd)
 	Oid type;
 
 	if (cmd->subtype != AT_AddColumn)
-		return cmd->subtype == AT_AlterColumnType;
+		return PaxosRebuildsColumn(cmd);
 	if (column->constraints != NIL)
 		return true;
 	type = LookupTypeNameOid(NULL, column->typeName, true);

@@ -38,6 +38,7 @@
 #include "utils/resowner.h"
 #include "utils/snapmgr.h"
 
+#include "base/compat.h"
 #include "base/error.h"
 #include "base/once.h"
 #include "ddl/apply/statement.h"
@@ -203,7 +204,7 @@ converted_table(const Node *stmt)
 
 	foreach (lc, IsA(stmt, AlterTableStmt) ? ((const AlterTableStmt *) stmt)->cmds : NIL)
 	{
-		if (lfirst_node(AlterTableCmd, lc)->subtype == AT_AlterColumnType)
+		if (PaxosRebuildsColumn(lfirst_node(AlterTableCmd, lc)))
 			return RangeVarGetRelid(((const AlterTableStmt *) stmt)->relation, NoLock, true);
 	}
 	return InvalidOid;

@@ -24,6 +24,7 @@
 
 #include "base/address_list.h"
 #include "base/command_text.h"
+#include "base/compat.h"
 #include "command/ddl_option.h"
 #include "ddl/bindings/binding.h"
 #include "ddl/bindings/rebuilt_calls.h"
@@ -136,7 +137,7 @@ definitions_of(const PaxosDdlOp *op)
 	{
 		const AlterTableCmd *cmd = lfirst(lc);
 
-		foreach (lr, cmd->subtype == AT_AlterColumnType ? relations_of(op) : NIL)
+		foreach (lr, PaxosRebuildsColumn(cmd) ? relations_of(op) : NIL)
 			definitions = add_users(definitions, lfirst_oid(lr), cmd->name, op);
 	}
 

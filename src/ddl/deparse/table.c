@@ -64,6 +64,7 @@
 #include "base/compat.h"
 #include "ddl/bindings/reparse.h"
 #include "ddl/catalog/cascade.h"
+#include "ddl/catalog/kinds.h"
 #include "ddl/catalog/matview.h"
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
@@ -193,13 +194,6 @@ paxos_ddl_check_type(const char *column, Oid type)
 						errmsg("column \"%s\" of type %s is not supported for a consensus table",
 							   column, format_type_be(type)),
 						errdetail("The type cannot be used because %s.", why)));
-}
-
-static void
-check_constraint(Form_pg_constraint con)
-{
-	if (PaxosWithoutOverlaps(con))
-		paxos_ddl_not_supported("WITHOUT OVERLAPS", "Use an EXCLUDE constraint.");
 }
 
 /* ------------------------------------------------------------------
@@ -761,12 +755,12 @@ paxos_ddl_constraints(Oid relid)
 	List *list = NIL;
 	ListCell *lc;
 
+	paxos_require_known_relation(relid);
 	foreach (lc, paxos_constraints_of(relid, types))
 	{
 		Form_pg_constraint con = (Form_pg_constraint) GETSTRUCT((HeapTuple) lfirst(lc));
 		PaxosConstraint *c;
 
-		check_constraint(con);
 		c = palloc(sizeof(PaxosConstraint));
 		c->oid = con->oid;
 		c->name = pstrdup(NameStr(con->conname));

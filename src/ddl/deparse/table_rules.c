@@ -37,6 +37,7 @@
 
 #include "base/address_list.h"
 #include "base/compat.h"
+#include "base/version.h"
 #include "command/command.h"
 #include "ddl/bindings/reparse.h"
 #include "ddl/catalog/cascade.h"
@@ -51,6 +52,7 @@
 #include "indexes/pending.h"
 #include "snapshot/object_order.h"
 #include "tables/composite.h"
+#include "tables/constraint.h"
 #include "tables/origin_only.h"
 #include "tables/table.h"
 #include "values/expression_rules.h"
@@ -62,6 +64,15 @@ paxos_ddl_not_supported(const char *what, const char *hint)
 	ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					errmsg("%s is not supported for a consensus table", what),
 					hint ? errhint("%s", hint) : 0));
+}
+
+void
+paxos_ddl_require_version_1_4(const char *what)
+{
+	if (!paxos_version_reached(PAXOS_VERSION_1_4))
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("%s requires version 1.4 of paxos_ext on all members", what),
+						errhint("Upgrade all members first.")));
 }
 
 /* ------------------------------------------------------------------
@@ -312,6 +323,20 @@ check_column_types(Oid relid)
 	table_close(rel, NoLock);
 }
 
+/* Version 1.3 would search the index of such a primary key as if it were a B-tree. */
+static void
+check_temporal_keys(Oid relid)
+{
+	static const char types[] = {CONSTRAINT_PRIMARY, CONSTRAINT_UNIQUE, '\0'};
+	ListCell *lc;
+
+	foreach (lc, paxos_constraints_of(relid, types))
+	{
+		if (PaxosWithoutOverlaps((Form_pg_constraint) GETSTRUCT((HeapTuple) lfirst(lc))))
+			paxos_ddl_require_version_1_4("WITHOUT OVERLAPS");
+	}
+}
+
 /* The others have statements of their own, which check them. */
 static bool
 is_in_definition(const ObjectAddress *part)
@@ -476,6 +501,7 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, const List *suspects)
 	need_collations_within(op, get_rel_type_id(relid));
 	paxos_origin_only_check_domains(relid);
 	check_column_types(relid);
+	check_temporal_keys(relid);
 	paxos_code_check_table(op, relid);
 	paxos_portable_check_table(relid, suspects);
 	op->may_take_long |= paxos_portable_table_takes_long(relid);

@@ -46,6 +46,7 @@
 
 #include "base/compat.h"
 #include "base/error.h"
+#include "base/settings.h"
 #include "base/subtransaction.h"
 #include "base/utility.h"
 #include "base/version.h"
@@ -54,6 +55,7 @@
 #include "ddl/apply/trigger.h"
 #include "ddl/catalog/matview.h"
 #include "ddl/catalog/object_use.h"
+#include "ddl/deparse/table_rules.h"
 #include "ddl/origin/alter.h"
 #include "ddl/origin/alter_clauses.h"
 #include "ddl/origin/clauses.h"
@@ -73,6 +75,7 @@
 #include "indexes/partitioned.h"
 #include "privileges/grant.h"
 #include "privileges/owner_privileges.h"
+#include "replicated/database.h"
 #include "sequences/apply.h"
 #include "sequences/origin.h"
 #include "tables/foreign_key.h"
@@ -135,6 +138,8 @@ check_clause(PaxosAlter *s, const AlterTableCmd *cmd)
 		paxos_fkey_check_drop_derived(s->table, cmd->name);
 	else if (cmd->subtype == AT_AlterColumnType)
 		send_settings(s);
+	else if (PaxosSetsExpression(cmd))
+		paxos_ddl_require_version_1_4("SET EXPRESSION");
 	else if (cmd->subtype == AT_SetAccessMethod)
 		paxos_refuse(s->table, "SET ACCESS METHOD together with other clauses",
 					 "Use a separate statement.");
@@ -323,13 +328,22 @@ switch_triggers(PaxosAlter *s, const AlterTableStmt *stmt)
 	return paxos_alter_send(s, CMDTAG_ALTER_TABLE);
 }
 
-/* Back to an ordinary table of each node; or nothing at all. */
+/* The access method that SET ACCESS METHOD gives to a consensus table. */
+static const char *
+access_method_of(const AlterTableCmd *cmd)
+{
+	if (cmd->name != NULL)
+		return cmd->name;
+	return paxos_ddl_scope == PAXOS_DDL_DATABASE || paxos_database_replicated()
+			   ? "paxos"
+			   : default_table_access_method;
+}
+
+/* Back to an ordinary table of each node. */
 static bool
 set_access_method(PaxosAlter *s, const char *method)
 {
 	paxos_ddl_check_owner(s->table);
-	if (strcmp(method, "paxos") == 0)
-		return paxos_alter_nothing(s, CMDTAG_ALTER_TABLE);
 	if (strcmp(method, DEFAULT_TABLE_ACCESS_METHOD) != 0)
 		paxos_refuse(s->table, "SET ACCESS METHOD to a method other than heap", NULL);
 	if (paxos_is_matview(s->table))
@@ -346,7 +360,10 @@ set_access_method(PaxosAlter *s, const char *method)
 	return paxos_alter_send(s, CMDTAG_ALTER_TABLE);
 }
 
-/* A copy of the statement.  A consensus table is always logged, and in the default tablespace like its indexes. */
+/*
+ * A copy of the statement, without the clauses that leave its storage as it is.  A consensus table is always logged, and in
+ * the default tablespace like its indexes.
+ */
 static AlterTableStmt *
 without_storage(const PaxosAlter *s, const AlterTableStmt *stmt, Oid relid)
 {
@@ -358,8 +375,10 @@ without_storage(const PaxosAlter *s, const AlterTableStmt *stmt, Oid relid)
 		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
 		bool persistence = (cmd->subtype == AT_SetLogged || cmd->subtype == AT_SetUnLogged) &&
 						   relid == s->table && !paxos_is_matview(relid);
+		bool same_method = cmd->subtype == AT_SetAccessMethod && relid == s->table &&
+						   strcmp(access_method_of(cmd), "paxos") == 0;
 
-		if (!persistence && cmd->subtype != AT_SetTableSpace)
+		if (!persistence && !same_method && cmd->subtype != AT_SetTableSpace)
 			continue;
 		paxos_ddl_check_owner(relid);
 		if (cmd->subtype == AT_SetTableSpace)
@@ -404,7 +423,7 @@ alter_table(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 		paxos_refuse(table, "SET ACCESS METHOD with partitioning or inheritance",
 					 "Use DETACH PARTITION or NO INHERIT first.");
 	if (first->subtype == AT_SetAccessMethod && list_length(stmt->cmds) == 1)
-		return set_access_method(&s, first->name ? first->name : default_table_access_method);
+		return set_access_method(&s, access_method_of(first));
 	if (first->subtype == AT_SetIdentity && list_length(stmt->cmds) == 1 &&
 		paxos_sequence_has_options(castNode(List, first->def)))
 		return paxos_sequence_alter_identity(&s, first);

@@ -52,11 +52,13 @@
 #include "utils/ruleutils.h"
 #include "utils/syscache.h"
 
+#include "base/compat.h"
 #include "base/error.h"
 #include "command/command.h"
 #include "ddl/apply/alter.h"
 #include "ddl/bindings/reparse.h"
 #include "ddl/catalog/cascade.h"
+#include "ddl/catalog/kinds.h"
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/deparse/printable.h"
@@ -346,6 +348,7 @@ deparse_using(PaxosAlter *s, const AlterTableCmd *cmd)
 	ParseNamespaceItem *item;
 	Form_pg_attribute att;
 	bool by_origin;
+	bool is_generated;
 	AttrNumber attnum = get_attnum(s->table, cmd->name);
 	Node *expr;
 	Oid type;
@@ -365,6 +368,12 @@ deparse_using(PaxosAlter *s, const AlterTableCmd *cmd)
 	s->new_types[attnum] = type;
 	check_default_cast(pstate, rel, attnum, type, typmod);
 	att = TupleDescAttr(RelationGetDescr(rel), attnum - 1);
+	is_generated = att->attgenerated != '\0';
+	if (is_generated && att->attgenerated != ATTRIBUTE_GENERATED_STORED)
+	{
+		table_close(rel, NoLock); /* it has no values to convert */
+		return NULL;
+	}
 	if (def->raw_default == NULL)
 		expr = (Node *) makeVar(1, attnum, att->atttypid, att->atttypmod, att->attcollation, 0);
 	else
@@ -375,7 +384,7 @@ deparse_using(PaxosAlter *s, const AlterTableCmd *cmd)
 						   COERCE_IMPLICIT_CAST, -1);
 	by_origin = type == REGCONFIGOID || paxos_text_loss(type) == PAXOS_LOSES_CONTENT ||
 				(def->raw_default != NULL && calls_own(expr, NULL)) ||
-				!is_same_everywhere(pstate, expr, type, typmod) ||
+				!is_same_everywhere(pstate, PaxosExpandGenerated(expr, rel), type, typmod) ||
 				!need_named_objects(&s->op, s->table, expr);
 	s->op.may_take_long |= !by_origin && paxos_portable_takes_long(expr);
 	if (by_origin)
@@ -385,7 +394,7 @@ deparse_using(PaxosAlter *s, const AlterTableCmd *cmd)
 	if (by_origin || def->raw_default == NULL)
 	{
 		table_close(rel, NoLock);
-		return by_origin ? "NULL" : NULL;
+		return by_origin && !is_generated ? "NULL" : NULL; /* a generated column takes no USING */
 	}
 
 	paxos_make_printable(expr);
@@ -621,7 +630,7 @@ check_index_for_key(Oid index)
 								"Use an index without that clause.");
 }
 
-/* A new type makes PostgreSQL validate the column's constraints again, those of partitions included. */
+/* A new type or expression makes PostgreSQL validate the column's constraints again, those of partitions included. */
 static bool
 needs_origin_check(List *below, const char *column)
 {
@@ -633,6 +642,19 @@ needs_origin_check(List *below, const char *column)
 			return true;
 	}
 	return false;
+}
+
+/* Can only the origin compute the values of a new generation expression? */
+static bool
+needs_origin_values(Relation rel, const char *column)
+{
+	AttrNumber attnum = paxos_alter_column(rel, column);
+	const FormData_pg_attribute *att = TupleDescAttr(RelationGetDescr(rel), attnum - 1);
+
+	return att->attgenerated == ATTRIBUTE_GENERATED_STORED &&
+		   (paxos_text_loss(att->atttypid) == PAXOS_LOSES_CONTENT ||
+			paxos_column_is_origin_only(RelationGetDescr(rel), attnum) ||
+			paxos_type_is_origin_only(att->atttypid));
 }
 
 /* DEFAULT, which is no number since PostgreSQL 17, can be said so in all versions. */
@@ -673,13 +695,23 @@ deparse_clause(PaxosAlter *s, StringInfo out, AlterTableCmd *cmd, Relation rel, 
 			break;
 		}
 		case AT_DropNotNull:
-			check_serial(s, rel, paxos_alter_column(rel, cmd->name));
+			/* A later clause can have dropped the column. */
+			if (get_attnum(s->table, cmd->name) > 0)
+				check_serial(s, rel, get_attnum(s->table, cmd->name));
 			appendStringInfo(out, "ALTER COLUMN %s DROP NOT NULL", name);
 			break;
 		case AT_SetNotNull:
 			appendStringInfo(out, "ALTER COLUMN %s SET NOT NULL", name);
 			s->reads_rows_of = s->table;
 			break;
+#ifdef PAXOS_HAS_SET_EXPRESSION
+		case AT_SetExpression:
+			appendStringInfo(out, "ALTER COLUMN %s SET EXPRESSION AS (%s)", name,
+							 paxos_deparse_expression(
+								 rel, paxos_ddl_default(rel, paxos_alter_column(rel, cmd->name))));
+			s->reads_rows_of = s->table;
+			break;
+#endif
 		case AT_DropExpression:
 			appendStringInfo(out, "ALTER COLUMN %s DROP EXPRESSION %s", name, if_exists);
 			break;
@@ -904,7 +936,10 @@ paxos_deparse_alter(PaxosAlter *s, const AlterTableStmt *stmt, char **using, Lis
 	{
 		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
 
-		if (cmd->subtype == AT_AlterColumnType && needs_origin_check(below, cmd->name))
+		if (paxos_subcommand_treatment(cmd->subtype) != PAXOS_KIND_REPLICATED)
+			paxos_refuse(s->table, "this form of ALTER TABLE", NULL);
+		if ((PaxosRebuildsColumn(cmd) && needs_origin_check(below, cmd->name)) ||
+			(PaxosSetsExpression(cmd) && needs_origin_values(rel, cmd->name)))
 			s->op.flags |= PAXOS_DDL_EMPTY;
 		resetStringInfo(&one);
 		deparse_clause(s, &one, cmd, rel, using[foreach_current_index(lc)]);

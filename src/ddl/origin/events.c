@@ -221,7 +221,8 @@ commits_by_itself(const Node *parse)
 	cmd = linitial(((const AlterTableStmt *) parse)->cmds);
 	if (cmd->subtype == AT_DetachPartition)
 		return castNode(PartitionCmd, cmd->def)->concurrent;
-	return cmd->subtype == AT_SetAccessMethod;
+	return cmd->subtype == AT_SetAccessMethod &&
+		   list_length(((const AlterTableStmt *) parse)->cmds) == 1;
 }
 
 static void

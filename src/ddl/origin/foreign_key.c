@@ -104,6 +104,8 @@ check_session_key(HeapTuple key)
 	if (n > 1 || columns[1][0] != get_attnum(con->confrelid, "id"))
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("a foreign key can refer to column \"id\" of paxos.session only")));
+	if (!PaxosEnforced(con))
+		paxos_ddl_not_supported("a foreign key to paxos.session that is NOT ENFORCED", NULL);
 	if (con->confdeltype != FKCONSTR_ACTION_CASCADE && con->confdeltype != FKCONSTR_ACTION_SETNULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
@@ -366,8 +368,24 @@ paxos_fkey_is_subject(const AlterTableStmt *stmt, Oid table)
 	return list_length(stmt->cmds) == 1 && stmt->objtype == OBJECT_TABLE &&
 		   (paxos_adds_foreign_key((Node *) stmt) ||
 			(cmd->subtype == AT_DropConstraint && paxos_is_foreign_key(table, cmd->name)) ||
+			PaxosAltersEnforcement(cmd) ||
 			(cmd->subtype == AT_AlterConstraint &&
 			 PaxosAltersDeferrability((PaxosAlterConstraint *) cmd->def)));
+}
+
+static void
+deparse_change(PaxosAlter *s, const AlterTableCmd *cmd)
+{
+	const PaxosAlterConstraint *change = (PaxosAlterConstraint *) cmd->def;
+
+	appendStringInfo(&s->sql, "ALTER TABLE %s ALTER CONSTRAINT %s", paxos_alter_qualified(s),
+					 quote_identifier(change->conname));
+	if (PaxosNamesDeferrability(change))
+		appendStringInfoString(&s->sql, !change->deferrable    ? " NOT DEFERRABLE"
+										: change->initdeferred ? " DEFERRABLE INITIALLY DEFERRED"
+															   : " DEFERRABLE INITIALLY IMMEDIATE");
+	if (PaxosAltersEnforcement(cmd))
+		appendStringInfoString(&s->sql, PaxosEnforces(cmd) ? " ENFORCED" : " NOT ENFORCED");
 }
 
 static void
@@ -377,9 +395,10 @@ try_key(PaxosAlter *s, PaxosUtility *u, void *arg)
 	const AlterTableCmd *cmd = linitial_node(AlterTableCmd, stmt->cmds);
 	const PaxosAlterConstraint *change = (PaxosAlterConstraint *) cmd->def;
 	Oid parent = InvalidOid;
+	Oid altered = InvalidOid;
 
 	if (cmd->subtype != AT_AddConstraint)
-		(void) paxos_fkey_named(
+		altered = paxos_fkey_named(
 			s->table, cmd->subtype == AT_DropConstraint ? cmd->name : change->conname, &parent);
 	u->pstmt->utilityStmt = (Node *) stmt;
 
@@ -396,11 +415,9 @@ try_key(PaxosAlter *s, PaxosUtility *u, void *arg)
 		appendStringInfo(&s->sql, "ALTER TABLE %s DROP CONSTRAINT %s", paxos_alter_qualified(s),
 						 quote_identifier(cmd->name));
 	else
-		appendStringInfo(&s->sql, "ALTER TABLE %s ALTER CONSTRAINT %s %s", paxos_alter_qualified(s),
-						 quote_identifier(change->conname),
-						 !change->deferrable    ? "NOT DEFERRABLE"
-						 : change->initdeferred ? "DEFERRABLE INITIALLY DEFERRED"
-												: "DEFERRABLE INITIALLY IMMEDIATE");
+		deparse_change(s, cmd);
+	if (PaxosAltersEnforcement(cmd))
+		check_new_key(SearchSysCacheCopy1(CONSTROID, ObjectIdGetDatum(altered)));
 
 	/* The table that it refers to is the command's second, even if it is the first as well. */
 	s->op.n_tables = 2;
@@ -415,6 +432,8 @@ try_key(PaxosAlter *s, PaxosUtility *u, void *arg)
 bool
 paxos_fkey_alter(PaxosAlter *s, AlterTableStmt *stmt)
 {
+	if (PaxosAltersEnforcement(linitial_node(AlterTableCmd, stmt->cmds)))
+		paxos_ddl_require_version_1_4("ALTER CONSTRAINT ... ENFORCED");
 	s->op.kind = PAXOS_DDL_FOREIGN_KEY;
 	s->op.owner = GetUserNameFromId(GetUserId(), false);
 	return paxos_alter_try(s, AlterTableGetLockLevel(stmt->cmds), false, try_key, stmt) &&

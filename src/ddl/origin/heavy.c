@@ -21,6 +21,7 @@
 #include "utils/syscache.h"
 
 #include "base/command_text.h"
+#include "base/compat.h"
 #include "command/ddl_option.h"
 #include "ddl/catalog/stored_tree.h"
 #include "ddl/origin/heavy.h"
@@ -86,7 +87,7 @@ clause_scans(const PaxosDdlOp *op, const AlterTableCmd *clause)
 		case AT_AddColumn:
 			return new_column_scans(castNode(ColumnDef, clause->def));
 		default:
-			return false;
+			return PaxosSetsExpression(clause) || PaxosEnforces(clause);
 	}
 }
 

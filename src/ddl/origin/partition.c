@@ -199,6 +199,17 @@ deparse_alone(StringInfo out, Relation rel, bool if_not_exists)
 	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
 		paxos_deparse_storage(out, paxos_qualified_name(relid),
 							  TupleDescAttr(RelationGetDescr(rel), i));
+
+	/* CREATE TABLE has left out those that are NOT ENFORCED. */
+	foreach (lc, paxos_ddl_constraints(relid))
+	{
+		const PaxosConstraint *c = lfirst(lc);
+
+		if (c->type == CONSTRAINT_CHECK && !c->validated)
+			paxos_partition_append(out, psprintf("ALTER TABLE %s ADD CONSTRAINT %s %s",
+												 paxos_qualified_name(relid),
+												 quote_identifier(c->name), c->definition));
+	}
 	foreach (lc, RelationGetIndexList(rel))
 	{
 		if (!OidIsValid(get_index_constraint(lfirst_oid(lc))))

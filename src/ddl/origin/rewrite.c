@@ -72,6 +72,7 @@ struct PaxosRewrite
 	TupleDesc desc; /* its old columns, with their new types */
 	Tuplestorestate *rows;
 	Bitmapset *converted; /* as pull_varattnos() has them */
+	List *regenerated;    /* names of the columns that get a new expression */
 	List *checked;        /* the expressions of its valid CHECK constraints */
 };
 
@@ -121,8 +122,7 @@ clause_validates_foreign_key(Oid relid, const AlterTableCmd *cmd)
 {
 	if (cmd->subtype == AT_ValidateConstraint)
 		return paxos_is_foreign_key(relid, cmd->name);
-	return cmd->subtype == AT_AlterColumnType &&
-		   paxos_fkey_has_column(relid, get_attnum(relid, cmd->name));
+	return PaxosRebuildsColumn(cmd) && paxos_fkey_has_column(relid, get_attnum(relid, cmd->name));
 }
 
 static void
@@ -159,6 +159,13 @@ take_tables(PaxosAlter *s)
 
 /* ---- step 1 ---- */
 
+static bool
+is_stored(const FormData_pg_attribute *att)
+{
+	return !att->attisdropped &&
+		   (att->attgenerated == '\0' || att->attgenerated == ATTRIBUTE_GENERATED_STORED);
+}
+
 /* As in PostgreSQL, the clause is parsed for the table that the statement names.  The trial has found its errors. */
 static Node *
 conversion_of(const PaxosAlter *s, Relation rel, const AlterTableCmd *cmd)
@@ -178,7 +185,9 @@ conversion_of(const PaxosAlter *s, Relation rel, const AlterTableCmd *cmd)
 		pstate, addRangeTableEntryForRelation(pstate, named, AccessShareLock, NULL, false, true),
 		false, true, true);
 	typenameTypeIdAndMod(pstate, def->typeName, &type, &typmod);
-	if (def->raw_default != NULL)
+	if (!is_stored(att))
+		expr = (Node *) makeNullConst(type, typmod, InvalidOid);
+	else if (def->raw_default != NULL)
 		expr = transformExpr(pstate, copyObject(def->raw_default), EXPR_KIND_ALTER_COL_TRANSFORM);
 	expr = coerce_to_target_type(pstate, expr, exprType(expr), type, typmod, COERCION_ASSIGNMENT,
 								 COERCE_IMPLICIT_CAST, -1);
@@ -189,7 +198,7 @@ conversion_of(const PaxosAlter *s, Relation rel, const AlterTableCmd *cmd)
 	if (RelationGetRelid(rel) != s->table)
 		expr = linitial(map_partition_varattnos(list_make1(expr), 1, rel, named));
 	table_close(named, NoLock);
-	return expr;
+	return PaxosExpandGenerated(expr, rel);
 }
 
 /* Returns the conversion of each column, or NULL for it. */
@@ -206,6 +215,8 @@ prepare_conversions(PaxosRewrite *r, const PaxosAlter *s, const AlterTableStmt *
 		AttrNumber attnum;
 		Node *expr;
 
+		if (PaxosSetsExpression(cmd))
+			r->regenerated = lappend(r->regenerated, cmd->name);
 		if (cmd->subtype != AT_AlterColumnType)
 			continue;
 		attnum = get_attnum(r->relid, cmd->name);
@@ -354,23 +365,17 @@ prepare_default(Relation rel, const FormData_pg_attribute *att, EState *estate)
 	return ExecInitExpr(as_planned(expr), NULL);
 }
 
-static bool
-is_stored(const FormData_pg_attribute *att)
-{
-	return !att->attisdropped &&
-		   (att->attgenerated == '\0' || att->attgenerated == ATTRIBUTE_GENERATED_STORED);
-}
-
 typedef struct Check
 {
 	const char *name;
+	AttrNumber not_null; /* the virtual column that it tests, if it is no CHECK constraint */
 	ExprState *state;
 } Check;
 
 static Check *
 prepare_check(Relation rel, const ConstrCheck *constraint, EState *estate)
 {
-	Check *check = palloc(sizeof(Check));
+	Check *check = palloc0(sizeof(Check));
 
 	check->name = pstrdup(constraint->ccname);
 	check->state = ExecPrepareExpr(
@@ -378,12 +383,35 @@ prepare_check(Relation rel, const ConstrCheck *constraint, EState *estate)
 	return check;
 }
 
+static List *
+prepare_virtual_not_null(Relation rel, EState *estate)
+{
+	List *checks = NIL;
+
+	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
+	{
+		const FormData_pg_attribute *att = TupleDescAttr(RelationGetDescr(rel), i);
+		NullTest *test;
+		Check *check;
+
+		if (att->attisdropped || is_stored(att) || !att->attnotnull)
+			continue;
+		test = makeNode(NullTest);
+		test->arg = (Expr *) build_column_default(rel, att->attnum);
+		test->nulltesttype = IS_NOT_NULL;
+		check = palloc(sizeof(Check));
+		*check = (Check){NULL, att->attnum, ExecPrepareExpr((Expr *) test, estate)};
+		checks = lappend(checks, check);
+	}
+	return checks;
+}
+
 /* As in PostgreSQL, a constraint is checked only if it is new or one of its columns was converted. */
 static List *
 prepare_checks(const PaxosRewrite *r, Relation rel, EState *estate)
 {
 	const TupleConstr *constr = RelationGetDescr(rel)->constr;
-	List *checks = NIL;
+	List *checks = prepare_virtual_not_null(rel, estate);
 
 	for (int i = 0; constr != NULL && i < constr->num_check; i++)
 	{
@@ -400,6 +428,15 @@ prepare_checks(const PaxosRewrite *r, Relation rel, EState *estate)
 }
 
 static void
+report_null(Relation rel, AttrNumber attnum)
+{
+	ereport(ERROR, (errcode(ERRCODE_NOT_NULL_VIOLATION),
+					errmsg("column \"%s\" of relation \"%s\" contains null values",
+						   NameStr(*attnumAttName(rel, attnum)), RelationGetRelationName(rel)),
+					errtablecol(rel, attnum)));
+}
+
+static void
 check_row(Relation rel, List *checks, ExprContext *econtext)
 {
 	TupleDesc desc = RelationGetDescr(rel);
@@ -410,21 +447,20 @@ check_row(Relation rel, List *checks, ExprContext *econtext)
 		Form_pg_attribute att = TupleDescAttr(desc, i);
 
 		if (is_stored(att) && att->attnotnull && slot_attisnull(econtext->ecxt_scantuple, i + 1))
-			ereport(ERROR, (errcode(ERRCODE_NOT_NULL_VIOLATION),
-							errmsg("column \"%s\" of relation \"%s\" contains null values",
-								   NameStr(att->attname), RelationGetRelationName(rel)),
-							errtablecol(rel, i + 1)));
+			report_null(rel, att->attnum);
 	}
 	foreach (lc, checks)
 	{
 		const Check *check = lfirst(lc);
 
-		if (!ExecCheck(check->state, econtext))
-			ereport(ERROR,
-					(errcode(ERRCODE_CHECK_VIOLATION),
-					 errmsg("check constraint \"%s\" of relation \"%s\" is violated by some row",
-							check->name, RelationGetRelationName(rel)),
-					 errtableconstraint(rel, check->name)));
+		if (ExecCheck(check->state, econtext))
+			continue;
+		if (check->not_null != InvalidAttrNumber)
+			report_null(rel, check->not_null);
+		ereport(ERROR, (errcode(ERRCODE_CHECK_VIOLATION),
+						errmsg("check constraint \"%s\" of relation \"%s\" is violated by some row",
+							   check->name, RelationGetRelationName(rel)),
+						errtableconstraint(rel, check->name)));
 	}
 }
 
@@ -473,13 +509,22 @@ restore_rows(PaxosRewrite *r)
 	ExprState **defaults = palloc0_array(ExprState *, desc->natts);
 	EState *estate = CreateExecutorState();
 	ExprContext *econtext = GetPerTupleExprContext(estate);
-	List *checks = prepare_checks(r, rel, estate);
 	BulkInsertState bulk = GetBulkInsertState();
+	Bitmapset *regenerated = NULL;
+	List *checks;
+	ListCell *lc;
 
 	paxos_check_computed_types(r->desc, rel);
-	for (int i = r->desc->natts; i < desc->natts; i++)
+	foreach (lc, r->regenerated)
+		regenerated = bms_add_member(regenerated, get_attnum(r->relid, lfirst(lc)) -
+													  FirstLowInvalidHeapAttributeNumber);
+	r->converted = bms_add_members(r->converted, regenerated);
+	checks = prepare_checks(r, rel, estate);
+	for (int i = 0; i < desc->natts; i++)
 	{
-		if (is_stored(TupleDescAttr(desc, i)))
+		if (is_stored(TupleDescAttr(desc, i)) &&
+			(i >= r->desc->natts ||
+			 bms_is_member(i + 1 - FirstLowInvalidHeapAttributeNumber, regenerated)))
 			defaults[i] = prepare_default(rel, TupleDescAttr(desc, i), estate);
 	}
 	paxos_writeset_changes(r->relid);

@@ -27,6 +27,7 @@
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
 
+#include "base/compat.h"
 #include "base/search_path.h"
 #include "base/stand_aside.h"
 #include "ddl/apply/alter.h"
@@ -341,11 +342,12 @@ take_foreign_keys(ColumnDef *column)
 			c->fk_attrs = list_make1(makeString(column->colname));
 			keys = lappend(keys, c);
 		}
-		else if (keys == NIL || c->contype > CONSTR_ATTR_IMMEDIATE)
+		else if (keys == NIL)
 			return NIL; /* which is rejected later */
 		key = llast(keys);
 		key->initdeferred |= c->contype == CONSTR_ATTR_DEFERRED;
 		key->deferrable |= key->initdeferred || c->contype == CONSTR_ATTR_DEFERRABLE;
+		PaxosTakeEnforcement(key, c);
 	}
 	column->constraints = others;
 	return keys;
@@ -380,8 +382,8 @@ create_partition(PaxosUtility *u, void *arg)
 	{
 		Constraint *key = lfirst(lc);
 
-		key->initially_valid = true; /* CREATE TABLE ignores NOT VALID */
-		key->skip_validation = false;
+		key->initially_valid = PaxosClauseIsEnforced(key); /* CREATE TABLE ignores NOT VALID */
+		key->skip_validation = !key->initially_valid;
 		parts = lappend(parts, alter_table(table, AT_AddConstraint, (Node *) key));
 	}
 	run_parts(u, parts);

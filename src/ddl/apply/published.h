@@ -1,0 +1,14 @@
+/*
+ * published.h
+ *	  SET EXPRESSION at its slot, regardless of publications (ddl/apply/published.c).
+ */
+#ifndef PAXOS_DDL_APPLY_PUBLISHED_H
+#define PAXOS_DDL_APPLY_PUBLISHED_H
+
+#include "nodes/pg_list.h"
+
+/* Around a statement about the table, in one transaction.  The second function takes the result of the first. */
+extern List *paxos_publications_hide(const Node *stmt, Oid table);
+extern void paxos_publications_show(const List *hidden);
+
+#endif /* PAXOS_DDL_APPLY_PUBLISHED_H */
