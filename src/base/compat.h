@@ -360,7 +360,7 @@ paxos_have_free_procs(int n)
 #if PG_VERSION_NUM >= 180000
 #define PaxosWithoutOverlaps(con) ((con)->conperiod)
 #else
-#define PaxosWithoutOverlaps(con) false
+#define PaxosWithoutOverlaps(con) ((void) (con), false)
 #endif
 
 /* CHECK (...) NOT ENFORCED, or such a foreign key? */
@@ -521,7 +521,7 @@ paxos_have_free_procs(int n)
 #define PAXOS_HAS_SET_EXPRESSION
 #define PaxosSetsExpression(cmd) ((cmd)->subtype == AT_SetExpression)
 #else
-#define PaxosSetsExpression(cmd) false
+#define PaxosSetsExpression(cmd) ((void) (cmd), false)
 #endif
 #if PG_VERSION_NUM >= 180000
 #define PAXOS_HAS_NOT_ENFORCED

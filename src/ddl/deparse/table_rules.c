@@ -37,6 +37,7 @@
 
 #include "base/address_list.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/version.h"
 #include "command/command.h"
 #include "ddl/bindings/reparse.h"
@@ -332,7 +333,9 @@ check_temporal_keys(Oid relid)
 
 	foreach (lc, paxos_constraints_of(relid, types))
 	{
-		if (PaxosWithoutOverlaps((Form_pg_constraint) GETSTRUCT((HeapTuple) lfirst(lc))))
+		const FormData_pg_constraint *con = (Form_pg_constraint) GETSTRUCT((HeapTuple) lfirst(lc));
+
+		if (PaxosWithoutOverlaps(con))
 			paxos_ddl_require_version_1_4("WITHOUT OVERLAPS");
 	}
 }
