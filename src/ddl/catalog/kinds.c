@@ -102,7 +102,6 @@ paxos_statement_treatment(NodeTag tag)
 		case T_RenameStmt:
 		case T_RuleStmt:
 		case T_ViewStmt:
-			return PAXOS_KIND_REPLICATED;
 
 		/* by their rows, locks, notifications and statistics, or by what they execute */
 		case T_CopyStmt:
