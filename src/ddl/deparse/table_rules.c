@@ -13,6 +13,7 @@
 #include "access/table.h"
 #include "access/transam.h"
 #include "catalog/dependency.h"
+#include "catalog/index.h"
 #include "catalog/objectaddress.h"
 #include "catalog/partition.h"
 #include "catalog/pg_am.h"
@@ -458,9 +459,39 @@ check_dependency(PaxosDdlOp *op, const FormData_pg_depend *d, Oid relid, const L
 		need_other(op, d);
 }
 
+/* Older minor releases of PostgreSQL 17 and 18 find that no such index matches another, not even itself. */
+static bool
+can_attach_exclusion_index(void)
+{
+	Oid equals = InvalidOid;
+	IndexInfo probe = {.type = T_IndexInfo, .ii_ExclusionOps = &equals};
+
+	return CompareIndexInfo(&probe, &probe, NULL, NULL, NULL, NULL, NULL);
+}
+
+static void
+check_partitioned_exclusion(Oid index)
+{
+	HeapTuple row = SearchSysCacheCopy1(INDEXRELID, ObjectIdGetDatum(index));
+
+	if (row != NULL && ((Form_pg_index) GETSTRUCT(row))->indisexclusion &&
+		get_rel_relkind(index) == RELKIND_PARTITIONED_INDEX && !can_attach_exclusion_index())
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg(
+				 "constraint \"%s\" of a partitioned table cannot be replicated by this release of PostgreSQL",
+				 get_rel_name(index)),
+			 errdetail(
+				 "It cannot attach the indexes of exclusion constraints, so no node could join."),
+			 errhint(
+				 "Install the latest minor release on all nodes, or add the constraint to each partition.")));
+}
+
 static void
 check_index(PaxosDdlOp *op, const ObjectAddress *index)
 {
+	check_partitioned_exclusion(index->objectId);
 	refuse_whole_row(index, "an index");
 	paxos_check_key_types(index->objectId);
 	op->runs_code |= owner_lacks_execute(index);

@@ -27,7 +27,7 @@ is($c->same_everywhere($options, 'the options of a membership'), 'f|f|t', '... a
 
 SKIP:
 {
-	skip 'the syntax of PostgreSQL 17', 4 if $major < 17;
+	skip 'the syntax of PostgreSQL 17', 6 if $major < 17;
 	PaxosPlain::same_output($n3, 'SET ACCESS METHOD DEFAULT', <<'SQL');
 ALTER TABLE stock SET ACCESS METHOD DEFAULT
 BEGIN; ALTER TABLE stock SET ACCESS METHOD DEFAULT, ADD place int; UPDATE stock SET place = id; COMMIT
@@ -60,9 +60,6 @@ INSERT INTO log_3 (day) VALUES (3)
 ALTER TABLE log ALTER id DROP IDENTITY
 ALTER TABLE log ALTER id ADD GENERATED ALWAYS AS IDENTITY (START 70)
 INSERT INTO log_1 (day) VALUES (1) RETURNING id
-CREATE TABLE booking (room int4range, during int4range, EXCLUDE USING gist (room WITH =, during WITH &&)) PARTITION BY LIST (room)
-CREATE TABLE booking_1 PARTITION OF booking DEFAULT
-INSERT INTO booking VALUES ('[1,2)', '[1,5)'), ('[1,2)', '[4,6)')
 CREATE VIEW shelf AS SELECT id, n FROM stock
 MERGE INTO shelf USING (VALUES (1), (4)) v(k) ON id = k WHEN MATCHED THEN UPDATE SET n = 1 WHEN NOT MATCHED THEN INSERT VALUES (k, 4) WHEN NOT MATCHED BY SOURCE AND id = 2 THEN DELETE RETURNING merge_action(), shelf.*
 WITH m AS (MERGE INTO stock USING (VALUES (3)) v(k) ON id = k WHEN MATCHED THEN UPDATE SET n = 3 RETURNING id) SELECT * FROM m
@@ -82,6 +79,23 @@ CREATE VIEW fields AS SELECT j.*, JSON_VALUE(doc::jsonb, '$.a' RETURNING int DEF
 ALTER TABLE stock ADD a int GENERATED ALWAYS AS (JSON_VALUE(doc::jsonb, '$.a' RETURNING int)) STORED
 ALTER TABLE stock ADD dice int DEFAULT random(3, 3)
 SQL
+
+	# Only recent minor releases can restore an exclusion constraint of a partitioned table.
+	my $booking = 'CREATE TABLE booking (room int4range, during int4range, EXCLUDE USING gist (room WITH =, during WITH &&)) PARTITION BY LIST (room)';
+	my $indexes = $n1->sql("BEGIN; $booking; CREATE TABLE probe (LIKE booking INCLUDING ALL); ALTER TABLE booking ATTACH PARTITION probe DEFAULT;"
+		  . q{SELECT count(*) FROM pg_index WHERE indrelid = 'probe'::regclass; ROLLBACK}, database => 'plain');
+	if ($indexes > 1)
+	{
+		$n1->fails($booking, '0A000', qr/this release of PostgreSQL/, 'an exclusion constraint that no node could load');
+	}
+	else
+	{
+		PaxosPlain::same_output($n1, 'an exclusion constraint of a partitioned table', <<"SQL");
+$booking
+CREATE TABLE booking_1 PARTITION OF booking DEFAULT
+INSERT INTO booking VALUES ('[1,2)', '[1,5)'), ('[1,2)', '[4,6)')
+SQL
+	}
 }
 
 SKIP:
