@@ -13,6 +13,7 @@
 #include "access/table.h"
 #include "access/transam.h"
 #include "catalog/dependency.h"
+#include "catalog/index.h"
 #include "catalog/objectaddress.h"
 #include "catalog/partition.h"
 #include "catalog/pg_am.h"
@@ -37,6 +38,8 @@
 
 #include "base/address_list.h"
 #include "base/compat.h"
+#include "base/error.h"
+#include "base/version.h"
 #include "command/command.h"
 #include "ddl/bindings/reparse.h"
 #include "ddl/catalog/cascade.h"
@@ -51,6 +54,7 @@
 #include "indexes/pending.h"
 #include "snapshot/object_order.h"
 #include "tables/composite.h"
+#include "tables/constraint.h"
 #include "tables/origin_only.h"
 #include "tables/table.h"
 #include "values/expression_rules.h"
@@ -62,6 +66,15 @@ paxos_ddl_not_supported(const char *what, const char *hint)
 	ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					errmsg("%s is not supported for a consensus table", what),
 					hint ? errhint("%s", hint) : 0));
+}
+
+void
+paxos_ddl_require_version_1_4(const char *what)
+{
+	if (!paxos_version_reached(PAXOS_VERSION_1_4))
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("%s requires version 1.4 of paxos_ext on all members", what),
+						errhint("Upgrade all members first.")));
 }
 
 /* ------------------------------------------------------------------
@@ -312,6 +325,22 @@ check_column_types(Oid relid)
 	table_close(rel, NoLock);
 }
 
+/* Version 1.3 would search the index of such a primary key as if it were a B-tree. */
+static void
+check_temporal_keys(Oid relid)
+{
+	static const char types[] = {CONSTRAINT_PRIMARY, CONSTRAINT_UNIQUE, '\0'};
+	ListCell *lc;
+
+	foreach (lc, paxos_constraints_of(relid, types))
+	{
+		const FormData_pg_constraint *con = (Form_pg_constraint) GETSTRUCT((HeapTuple) lfirst(lc));
+
+		if (PaxosWithoutOverlaps(con))
+			paxos_ddl_require_version_1_4("WITHOUT OVERLAPS");
+	}
+}
+
 /* The others have statements of their own, which check them. */
 static bool
 is_in_definition(const ObjectAddress *part)
@@ -430,9 +459,39 @@ check_dependency(PaxosDdlOp *op, const FormData_pg_depend *d, Oid relid, const L
 		need_other(op, d);
 }
 
+/* Older minor releases of PostgreSQL 17 and 18 find that no such index matches another, not even itself. */
+static bool
+can_attach_exclusion_index(void)
+{
+	Oid equals = InvalidOid;
+	IndexInfo probe = {.type = T_IndexInfo, .ii_ExclusionOps = &equals};
+
+	return CompareIndexInfo(&probe, &probe, NULL, NULL, NULL, NULL, NULL);
+}
+
+static void
+check_partitioned_exclusion(Oid index)
+{
+	HeapTuple row = SearchSysCacheCopy1(INDEXRELID, ObjectIdGetDatum(index));
+
+	if (row != NULL && ((Form_pg_index) GETSTRUCT(row))->indisexclusion &&
+		get_rel_relkind(index) == RELKIND_PARTITIONED_INDEX && !can_attach_exclusion_index())
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg(
+				 "constraint \"%s\" of a partitioned table cannot be replicated by this release of PostgreSQL",
+				 get_rel_name(index)),
+			 errdetail(
+				 "It cannot attach the indexes of exclusion constraints, so no node could join."),
+			 errhint(
+				 "Install the latest minor release on all nodes, or add the constraint to each partition.")));
+}
+
 static void
 check_index(PaxosDdlOp *op, const ObjectAddress *index)
 {
+	check_partitioned_exclusion(index->objectId);
 	refuse_whole_row(index, "an index");
 	paxos_check_key_types(index->objectId);
 	op->runs_code |= owner_lacks_execute(index);
@@ -476,6 +535,7 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, const List *suspects)
 	need_collations_within(op, get_rel_type_id(relid));
 	paxos_origin_only_check_domains(relid);
 	check_column_types(relid);
+	check_temporal_keys(relid);
 	paxos_code_check_table(op, relid);
 	paxos_portable_check_table(relid, suspects);
 	op->may_take_long |= paxos_portable_table_takes_long(relid);
