@@ -13,17 +13,21 @@
  * lasts.  Who applies a set does it in the set; the session that commits its own, in the rows that
  * it has written.
  *
- * Invariant: no open number is ever committed.  So nobody but the transaction itself meets one.
+ * Invariant: no open number is ever committed.  So nobody but the transaction itself meets one, although all open
+ * transactions use the same numbers.  Only a check of uniqueness would see those of others, and wait for them.
  *
  * No state; a crash takes the transaction along.
  */
 #include "postgres.h"
 
 #include "access/genam.h"
+#include "access/heapam.h"
 #include "access/htup_details.h"
 #include "access/table.h"
 #include "access/xact.h"
+#include "catalog/index.h"
 #include "catalog/indexing.h"
+#include "executor/tuptable.h"
 #include "utils/inval.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
@@ -42,6 +46,54 @@ int
 paxos_number_place(int64 number)
 {
 	return px_number_place(number);
+}
+
+/* CatalogTupleInsert(), except that the primary key is not checked. */
+static void
+insert_open(Relation rel, HeapTuple row)
+{
+	CatalogIndexState indexes = CatalogOpenIndexes(rel);
+	TupleTableSlot *row_slot = MakeSingleTupleTableSlot(RelationGetDescr(rel), &TTSOpsHeapTuple);
+
+	simple_heap_insert(rel, row);
+	(void) ExecStoreHeapTuple(row, row_slot, false);
+	for (int i = 0; i < indexes->ri_NumIndices; i++)
+	{
+		Relation index = indexes->ri_IndexRelationDescs[i];
+		IndexInfo *info = indexes->ri_IndexRelationInfo[i];
+		bool is_checked = info->ii_Unique && !index->rd_index->indisprimary;
+		Datum values[INDEX_MAX_KEYS];
+		bool nulls[INDEX_MAX_KEYS];
+
+		if (!info->ii_ReadyForInserts)
+			continue;
+		FormIndexDatum(info, row_slot, NULL, values, nulls);
+		(void) index_insert(index, values, nulls, &row->t_self, rel,
+							is_checked ? UNIQUE_CHECK_YES : UNIQUE_CHECK_NO, false, info);
+	}
+	ExecDropSingleTupleTableSlot(row_slot);
+	CatalogCloseIndexes(indexes);
+}
+
+void
+paxos_number_insert(Relation rel, int64 number, HeapTuple row)
+{
+	if (paxos_number_is_open(number))
+		insert_open(rel, row);
+	else
+		CatalogTupleInsert(rel, row);
+}
+
+void
+paxos_number_update(Relation rel, int64 number, ItemPointer old, HeapTuple row)
+{
+	if (!paxos_number_is_open(number))
+	{
+		CatalogTupleUpdate(rel, old, row);
+		return;
+	}
+	CatalogTupleDelete(rel, old);
+	insert_open(rel, row);
 }
 
 static void

@@ -61,6 +61,7 @@
 #include "indexes/build.h"
 #include "indexes/entry.h"
 #include "session/yield.h"
+#include "tables/number.h"
 #include "tables/table.h"
 
 /* ------------------------------------------------------------------
@@ -363,7 +364,7 @@ paxos_ddl_record_table(int64 table_id, Oid relid, int64 altered)
 	values[0] = Int64GetDatum(table_id);
 	values[1] = ObjectIdGetDatum(relid);
 	values[2] = Int64GetDatum(altered);
-	CatalogTupleInsert(tables, heap_form_tuple(RelationGetDescr(tables), values, nulls));
+	paxos_number_insert(tables, table_id, heap_form_tuple(RelationGetDescr(tables), values, nulls));
 	CacheInvalidateRelcache(tables);
 	table_close(tables, RowExclusiveLock);
 	CacheInvalidateRelcacheByRelid(relid);

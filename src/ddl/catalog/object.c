@@ -83,6 +83,7 @@
 #include "ddl/catalog/matview.h"
 #include "ddl/catalog/object.h"
 #include "sequences/catalog.h"
+#include "tables/number.h"
 #include "tables/table.h"
 
 /* ------------------------------------------------------------------
@@ -229,7 +230,7 @@ paxos_object_record(int64 id, const ObjectAddress *object, int64 altered)
 	values[OBJECT_OID - 1] = ObjectIdGetDatum(object->objectId);
 	values[OBJECT_ALTERED - 1] = Int64GetDatum(altered);
 	rel = table_open(catalog, RowExclusiveLock);
-	CatalogTupleInsert(rel, heap_form_tuple(RelationGetDescr(rel), values, nulls));
+	paxos_number_insert(rel, id, heap_form_tuple(RelationGetDescr(rel), values, nulls));
 	table_close(rel, RowExclusiveLock);
 	CommandCounterIncrement();
 	if (paxos_object_is_sequence(object))
@@ -257,8 +258,8 @@ paxos_object_changed(int64 id, int64 altered)
 
 	values[OBJECT_ALTERED - 1] = Int64GetDatum(altered);
 	replaces[OBJECT_ALTERED - 1] = true;
-	CatalogTupleUpdate(rel, &tuple->t_self,
-					   heap_modify_tuple(tuple, RelationGetDescr(rel), values, nulls, replaces));
+	paxos_number_update(rel, id, &tuple->t_self,
+						heap_modify_tuple(tuple, RelationGetDescr(rel), values, nulls, replaces));
 	table_close(rel, RowExclusiveLock);
 	CommandCounterIncrement();
 }
