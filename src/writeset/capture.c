@@ -1110,13 +1110,13 @@ paxos_writeset_restarts(bool restarts)
 	return before;
 }
 
-/* A table that the cluster does not know cannot be changed by it. */
+/* A table that the cluster does not know cannot be changed by it.  A new one has the same number as those of other transactions. */
 void
 paxos_writeset_read_all(Oid relid)
 {
 	int64 table_id = paxos_table_id(relid);
 
-	if (table_id == 0)
+	if (table_id == 0 || paxos_number_is_open(table_id))
 		return;
 	/* what changes its rows is told of the keys' own table */
 	if (table_id == PAXOS_KV_VERSION_TABLE_ID)
@@ -1130,7 +1130,7 @@ paxos_writeset_reads(Oid relid)
 {
 	int64 table_id = paxos_table_id(relid);
 
-	if (table_id == 0 || table_id == PAXOS_KV_VERSION_TABLE_ID)
+	if (table_id == 0 || table_id == PAXOS_KV_VERSION_TABLE_ID || paxos_number_is_open(table_id))
 		return false;
 	make_set();
 	return (described(relid)->hold & PAXOS_TABLE_READ) == 0;
