@@ -12,6 +12,7 @@
 
 #include "access/xact.h"
 #include "catalog/pg_extension.h"
+#include "catalog/pg_namespace.h"
 #include "commands/extension.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
@@ -83,7 +84,10 @@ write_alter(PaxosUtility *u, PaxosDdlOp *op)
 	else
 	{
 		ObjectAddress extension = {ExtensionRelationId, get_extension_oid(op->schema, false), 0};
+		int64 target = paxos_object_id(NamespaceRelationId, paxos_object_schema(&extension));
 
+		if (target != 0)
+			paxos_object_need(op, target);
 		op->sql = psprintf("ALTER EXTENSION %s SET SCHEMA %s", quote_identifier(op->schema),
 						   quote_identifier(schema));
 		paxos_ddl_add_option(op, PAXOS_OPTION_EXTENSION_OWNER,

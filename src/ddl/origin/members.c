@@ -26,6 +26,10 @@
  * not.  Others may have gone on meanwhile: what the log itself decides is never an answer,
  * another consensus table of that name, a table that is dropped.
  *
+ * No member sees what the asking transaction has done, such as a new schema or a GRANT.  Neither does another backend of
+ * this node.  So an objection to a definition does not count if that backend has it, too: the statement has passed its
+ * trial here, and what has removed the objection here will remove it there.
+ *
  * No state but the connections (ddl/origin/check_connection.c), which are never taken from
  * those reserved for the cluster's work.  A crash of either side leaves nothing.
  */
@@ -588,9 +592,9 @@ ask_at_once(List *members, px_node self, const Question *q)
 	return lacks;
 }
 
-/* Fills in the first three parameters. */
+/* Fills in the first three parameters.  This node is left out unless 'with_self' is set. */
 static char **
-answers_of(List *members, const char *sql, const char **params, int n_params)
+answers_of(List *members, bool with_self, const char *sql, const char **params, int n_params)
 {
 	Question q = {.sql = sql, .params = params, .n_params = n_params};
 	char *cluster;
@@ -602,7 +606,7 @@ answers_of(List *members, const char *sql, const char **params, int n_params)
 	params[1] = version;
 	params[2] = sender;
 	q.deadline = paxos_now_us() + (px_usec) paxos_connect_timeout_ms * 1000 * 2;
-	return ask_at_once(members, self, &q);
+	return ask_at_once(members, with_self ? 0 : self, &q);
 }
 
 char *
@@ -610,7 +614,7 @@ paxos_ddl_first_answer(const char *query, const char *argument)
 {
 	List *members = paxos_node_members();
 	const char *params[4] = {[3] = argument};
-	char **answers = answers_of(members, query, params, lengthof(params));
+	char **answers = answers_of(members, false, query, params, lengthof(params));
 
 	for (int i = 0; i < list_length(members); i++)
 	{
@@ -621,14 +625,57 @@ paxos_ddl_first_answer(const char *query, const char *argument)
 	return NULL;
 }
 
+/* A local change can remove an objection here, too, but never reaches the others. */
+static bool
+has_only_replicated_ddl(void)
+{
+	const PaxosCapture *set = paxos_capture_current();
+
+	return set != NULL && set->n_steps > 0 && !paxos_capture_local();
+}
+
+/* What this node answers outside of the current transaction, or NULL. */
+static char *
+own_answer(const List *members, const char *sql, const char **params, int n_params)
+{
+	ListCell *lc;
+
+	foreach (lc, members)
+	{
+		if (((const PaxosMember *) lfirst(lc))->node == paxos_shared->node_id)
+			return answers_of(list_make1(lfirst(lc)), true, sql, params, n_params)[0];
+	}
+	return NULL;
+}
+
+/* The same as answers_of(), without the objections that earlier DDL of this transaction removes. */
+static char **
+lasting_answers_of(List *members, const char *sql, const char **params, int n_params)
+{
+	char **lacks = answers_of(members, false, sql, params, n_params);
+	bool any = false;
+	char *own;
+
+	for (int i = 0; i < list_length(members); i++)
+		any |= lacks[i] != NULL;
+	own = any && has_only_replicated_ddl() ? own_answer(members, sql, params, n_params) : NULL;
+	for (int i = 0; own != NULL && i < list_length(members); i++)
+	{
+		if (lacks[i] != NULL && strcmp(lacks[i], own) == 0)
+			lacks[i] = NULL;
+	}
+	return lacks;
+}
+
 /*
  * All at the same time, so it takes as long as the slowest one.  A server that is down refuses at once; a
  * machine that is silent takes paxos.connect_timeout, and whoever is there has as long again to answer.
  *
- * Does nobody lack anything?  Who wants no error gives no hint.
+ * Does nobody lack anything?  Who wants no error gives no hint.  'was_tried': this node has what the question is
+ * about, or the statement would fail here.
  */
 static bool
-ask_members(const char *sql, const char **params, int n_params, const char *hint)
+ask(const char *sql, const char **params, int n_params, const char *hint, bool was_tried)
 {
 	List *members = paxos_node_members();
 	char *first_lack = NULL;
@@ -642,7 +689,8 @@ ask_members(const char *sql, const char **params, int n_params, const char *hint
 	/* nobody has what it has made for this node */
 	if (paxos_ddl_in_transaction)
 		paxos_writeset_check_local();
-	lacks = answers_of(members, sql, params, n_params);
+	lacks = was_tried ? lasting_answers_of(members, sql, params, n_params)
+					  : answers_of(members, false, sql, params, n_params);
 
 	initStringInfo(&more);
 	for (int i = 0; i < list_length(members); i++)
@@ -667,6 +715,18 @@ ask_members(const char *sql, const char **params, int n_params, const char *hint
 				 errmsg("node \"%s\" could not execute the statement: %s", first_name, first_lack),
 				 errdetail("Nothing has been sent.%s", more.data), errhint("%s", hint)));
 	return first_lack == NULL;
+}
+
+static bool
+ask_members(const char *sql, const char **params, int n_params, const char *hint)
+{
+	return ask(sql, params, n_params, hint, false);
+}
+
+static void
+ask_about_tried(const char *sql, const char **params, int n_params, const char *hint)
+{
+	(void) ask(sql, params, n_params, hint, true);
 }
 
 /* An expression for the other node to evaluate, which takes the place of any other answer. */
@@ -719,7 +779,7 @@ paxos_ddl_ask_members(const char *schema, const char *owner, int64 table_id, Lis
 	params[4] = owner;
 	params[5] = table_id == 0 ? NULL : psprintf(INT64_FORMAT, table_id);
 	params[6] = names_as_text(names);
-	(void) ask_members(
+	ask_about_tried(
 		psprintf("SELECT coalesce(%s, paxos.check_statement($1::pg_catalog.uuid, $2::int, $3::int, "
 				 "$4, $5, $6::bigint, $7::text[]))",
 				 paxos_ddl_schema_objection(table_id == 0 ? schema : NULL, owner)),
@@ -795,7 +855,7 @@ paxos_ddl_ask_target_schemas(const PaxosDdlOp *op)
 	const char *params[3];
 
 	if (objection != NULL)
-		(void) ask_members(
+		ask_about_tried(
 			psprintf("SELECT %s FROM (SELECT $1::uuid, $2::int, $3::int) AS sender", objection),
 			params, lengthof(params), local_object_hint);
 }
@@ -827,7 +887,7 @@ paxos_ddl_ask_to_try(const PaxosDdlOp *op)
 	hex[1] = 'x';
 	hex[2 + hex_encode(bytes, len, hex + 2)] = '\0';
 	params[3] = hex;
-	(void) ask_members(
+	ask_about_tried(
 		psprintf(
 			"SELECT coalesce(%s, paxos.try_statement($1::pg_catalog.uuid, $2::int, $3::int, $4::bytea))",
 			objection != NULL ? objection : "NULL"),
@@ -877,7 +937,7 @@ paxos_ddl_ask_collations(List *collations)
 			names = lappend(names, name);
 	}
 	if (names != NIL)
-		paxos_ddl_ask(
+		paxos_ddl_ask_for_same(
 			"SELECT min(format('collation \"%s\" does not exist', c)) FROM unnest($4::text[]) c"
 			" WHERE to_regcollation(format('pg_catalog.%I', c)) IS NULL",
 			names_as_text(names),
@@ -975,15 +1035,26 @@ paxos_ddl_ask_about_role(const char *query, const char *role, const char *hint)
 	paxos_ddl_ask(query, role, hint);
 }
 
-void
-paxos_ddl_ask(const char *query, const char *argument, const char *hint)
+static void
+ask_query(const char *query, const char *argument, const char *hint, bool was_tried)
 {
 	const char *params[4];
 
 	params[3] = argument;
-	(void) ask_members(
-		psprintf("SELECT (%s) FROM (SELECT $1::uuid, $2::int, $3::int) AS sender", query), params,
-		lengthof(params), hint);
+	(void) ask(psprintf("SELECT (%s) FROM (SELECT $1::uuid, $2::int, $3::int) AS sender", query),
+			   params, lengthof(params), hint, was_tried);
+}
+
+void
+paxos_ddl_ask(const char *query, const char *argument, const char *hint)
+{
+	ask_query(query, argument, hint, false);
+}
+
+void
+paxos_ddl_ask_for_same(const char *query, const char *argument, const char *hint)
+{
+	ask_query(query, argument, hint, true);
 }
 
 PG_FUNCTION_INFO_V1(paxos_sql_check_extensions);

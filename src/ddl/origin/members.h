@@ -62,6 +62,9 @@ extern void paxos_ddl_ask_about_role(const char *query, const char *role, const 
 /* The same with any text as $4. */
 extern void paxos_ddl_ask(const char *query, const char *argument, const char *hint);
 
+/* The same if the query has no objection in this transaction.  What its earlier DDL has removed is none elsewhere. */
+extern void paxos_ddl_ask_for_same(const char *query, const char *argument, const char *hint);
+
 /* Without an error: the first answer that is not null, behind the name of its member; or NULL.  The query has all four parameters. */
 extern char *paxos_ddl_first_answer(const char *query, const char *argument);
 
