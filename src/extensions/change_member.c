@@ -35,6 +35,7 @@
 #include "utils/lsyscache.h"
 
 #include "base/address_list.h"
+#include "base/version.h"
 #include "convert/apply.h"
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/object_name.h"
@@ -47,6 +48,7 @@
 #include "extensions/catalog.h"
 #include "extensions/change_member.h"
 #include "extensions/member.h"
+#include "extensions/member_settings.h"
 #include "extensions/record.h"
 #include "tables/table.h"
 
@@ -54,6 +56,7 @@ typedef struct Change
 {
 	Oid extension;
 	List *members; /* that the statement names */
+	bool of_settings;
 } Change;
 
 /* ---- what a statement names ---- */
@@ -125,6 +128,11 @@ members_named(Node *stmt)
 					(Node *) ((AlterFunctionStmt *) stmt)->func);
 	else if (IsA(stmt, CommentStmt) && ((CommentStmt *) stmt)->objtype != OBJECT_DOMCONSTRAINT)
 		note_member(&change, ((CommentStmt *) stmt)->objtype, ((CommentStmt *) stmt)->object);
+	else if (paxos_changes_settings(stmt, &type, &name))
+	{
+		note_member(&change, type, name);
+		change.of_settings = true;
+	}
 	return change;
 }
 
@@ -162,10 +170,10 @@ typedef struct Before
 } Before;
 
 static Before
-look_at(Oid extension, const ObjectAddress *member)
+look_at(const Change *change, const ObjectAddress *member)
 {
 	int nest_level = paxos_deparse_begin();
-	Before before = {paxos_member_state(extension, member),
+	Before before = {paxos_member_state(change->extension, member, change->of_settings),
 					 paxos_belongs_to_superuser(member->classId, member->objectId),
 					 member->classId == ProcedureRelationId &&
 						 func_volatile(member->objectId) == PROVOLATILE_IMMUTABLE};
@@ -208,7 +216,7 @@ attempt_change(PaxosUtility *u, void *arg)
 {
 	Change change = members_named(u->pstmt->utilityStmt);
 	Before *before = palloc_array(Before, list_length(change.members));
-	bool redefines = IsA(u->pstmt->utilityStmt, CreateFunctionStmt) ||
+	bool redefines = change.of_settings || IsA(u->pstmt->utilityStmt, CreateFunctionStmt) ||
 					 IsA(u->pstmt->utilityStmt, AlterFunctionStmt);
 	StringInfoData sql;
 	PaxosDdlOp op = begin(u, change.extension);
@@ -218,16 +226,18 @@ attempt_change(PaxosUtility *u, void *arg)
 	PAXOS_TRIAL();
 	{
 		foreach (lc, change.members)
-			before[foreach_current_index(lc)] = look_at(change.extension, lfirst(lc));
+			before[foreach_current_index(lc)] = look_at(&change, lfirst(lc));
 		try_as_typed(u);
 		foreach (lc, change.members)
 		{
 			const ObjectAddress *member = lfirst(lc);
-			Before after = look_at(change.extension, member);
+			Before after = look_at(&change, member);
 
 			if (strcmp(before[foreach_current_index(lc)].state, after.state) == 0)
 				continue;
 			check_users(member, &before[foreach_current_index(lc)], &after);
+			if (change.of_settings)
+				paxos_settings_check_order(change.extension, member);
 			if (redefines)
 				paxos_object_needs(&op, member);
 			appendStringInfo(&sql, "%s%s", sql.len > 0 ? ";\n" : "", after.state);
@@ -378,6 +388,16 @@ is_replicated(const char *extension)
 	return paxos_extension_id(get_extension_oid(extension, true)) != 0;
 }
 
+/* A member with version 1.3 would leave settings out of its snapshots. */
+static bool
+changes_state(Node *stmt)
+{
+	Change change = members_named(stmt);
+
+	return change.members != NIL &&
+		   (!change.of_settings || paxos_version_reached(PAXOS_VERSION_1_4));
+}
+
 bool
 paxos_member_change(PaxosUtility *u)
 {
@@ -394,7 +414,7 @@ paxos_member_change(PaxosUtility *u)
 		return false;
 	else if (IsA(stmt, CommentStmt) && ((CommentStmt *) stmt)->objtype == OBJECT_EXTENSION)
 		attempt = is_replicated(strVal(((CommentStmt *) stmt)->object)) ? attempt_comment : NULL;
-	else if (members_named(stmt).members != NIL)
+	else if (changes_state(stmt))
 		attempt = attempt_change;
 	if (attempt != NULL)
 		paxos_ddl_until_done(u, attempt, NULL);

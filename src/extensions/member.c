@@ -2,11 +2,12 @@
  * member.c
  *	  The state of a member of a replicated extension, as text.
  *
- * Users change what a script has made: its privileges, owner and comment, and the definition of a function.  A command has the
+ * Users change what a script has made: its privileges, owner and comment, the definition of a function, and some settings.  A command has the
  * states that a statement has produced in its trial, and a snapshot has those of all members.  A state is a list of statements:
  *
  *	ALTER EXTENSION ... ADD		names the member
  *	CREATE OR REPLACE FUNCTION	and its volatility by itself, for another major version, whose script can have other bodies
+ *	ALTER ...					its settings (extensions/member_settings.c); in a command only if it changes them
  *	ALTER ... OWNER TO			CURRENT_USER stands for the bootstrap superuser, whose name can differ between nodes
  *	COMMENT ON
  *	SELECT ...					a stored ACL: its column or 0, then grantee, grantor, privileges and options of each entry
@@ -51,6 +52,7 @@
 #include "ddl/catalog/object_use.h"
 #include "ddl/deparse/function.h"
 #include "extensions/member.h"
+#include "extensions/member_settings.h"
 #include "privileges/acl.h"
 #include "roles/catalog_write.h"
 
@@ -163,7 +165,7 @@ has_own_owner(const ObjectAddress *member)
 }
 
 char *
-paxos_member_state(Oid extension, const ObjectAddress *member)
+paxos_member_state(Oid extension, const ObjectAddress *member, bool with_settings)
 {
 	char *statement = paxos_member_statement(extension, member, true);
 	char *name;
@@ -178,6 +180,8 @@ paxos_member_state(Oid extension, const ObjectAddress *member)
 	appendStringInfoString(&state, statement);
 	if (member->classId == ProcedureRelationId)
 		describe_function(&state, member->objectId, name);
+	if (with_settings)
+		paxos_describe_settings(&state, member);
 	if (has_own_owner(member))
 	{
 		Oid owner = paxos_object_owner(member);
@@ -343,8 +347,11 @@ paxos_member_apply(const char *states, bool definitions)
 			member = set_membership((AlterExtensionContentsStmt *) stmt, states, &stranger);
 		else if (IsA(stmt, SelectStmt))
 			set_acl(&member, ((SelectStmt *) stmt)->targetList);
-		else if (definitions || !IsA(stmt, CreateFunctionStmt))
+		else if (definitions || !(IsA(stmt, CreateFunctionStmt) || IsA(stmt, DefineStmt)))
+		{
+			paxos_settings_complete(stmt, &member);
 			paxos_ddl_run_statement(stmt, states);
+		}
 
 		/* Every full state has a comment, which follows its owner, and precedes its ACLs. */
 		if (IsA(stmt, CommentStmt))

@@ -11,12 +11,12 @@
 extern char *paxos_member_statement(Oid extension, const ObjectAddress *object, bool adds);
 
 /* The statements that describe a member, or NULL likewise.  Call it under paxos_deparse_begin(). */
-extern char *paxos_member_state(Oid extension, const ObjectAddress *member);
+extern char *paxos_member_state(Oid extension, const ObjectAddress *member, bool with_settings);
 
 /* The object that such a text is about.  False if this node lacks it. */
 extern bool paxos_member_find(const char *state, ObjectAddress *object);
 
-/* Gives the members the states in this text.  Without 'definitions', functions keep their bodies. */
+/* Gives the members the states in this text.  Without 'definitions', functions and aggregates keep their bodies. */
 extern void paxos_member_apply(const char *states, bool definitions);
 
 /* It is no member any more, and stays. */

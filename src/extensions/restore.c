@@ -88,7 +88,7 @@ paxos_extension_describe_state(Oid extension)
 								comment != NULL ? quote_literal_cstr(comment) : "NULL"));
 	foreach (lc, paxos_extension_members(extension))
 	{
-		char *state = paxos_member_state(extension, lfirst(lc));
+		char *state = paxos_member_state(extension, lfirst(lc), true);
 
 		if (state != NULL)
 			texts = lappend(texts, state);
@@ -215,7 +215,7 @@ static bool
 has_state(const Restoring *r, const ObjectAddress *member)
 {
 	int nest_level = paxos_deparse_begin();
-	char *state = paxos_member_state(r->extension, member);
+	char *state = paxos_member_state(r->extension, member, true);
 
 	AtEOXact_GUC(true, nest_level);
 	return state != NULL && strcmp(state, r->state) == 0 &&
