@@ -55,6 +55,7 @@
 #include "utils/syscache.h"
 
 #include "base/address_list.h"
+#include "base/built_in.h"
 #include "base/compat.h"
 #include "base/pattern.h"
 #include "base/stand_aside.h"
@@ -152,6 +153,10 @@ static bool
 is_unsafe_object(Verification *v, Oid class_id, Oid object_id)
 {
 	note_use(v, class_id, object_id);
+	if (paxos_built_in_is_redefined(class_id, object_id))
+		return fail(
+			v, psprintf("It uses %s, which has been changed on this node.",
+						getObjectDescription(&(ObjectAddress){class_id, object_id, 0}, false)));
 	return !paxos_is_on_all_nodes(class_id, object_id) &&
 		   fail(v, psprintf("It uses %s, which is local to this node.",
 							getObjectDescription(&(ObjectAddress){class_id, object_id, 0}, false)));
@@ -165,7 +170,7 @@ is_stable_by_settings(Oid function)
 										"textanycat",      "anytextcat", "to_char",   "unaccent"};
 	const char *name = get_func_name(function);
 
-	if (func_volatile(function) != PROVOLATILE_STABLE ||
+	if (paxos_original_volatility(function) != PROVOLATILE_STABLE ||
 		paxos_object_id(ProcedureRelationId, function) != 0)
 		return false;
 	for (int i = 0; i < lengthof(names); i++)
@@ -179,7 +184,8 @@ is_stable_by_settings(Oid function)
 bool
 paxos_function_may_be_called(Oid function)
 {
-	return func_volatile(function) == PROVOLATILE_IMMUTABLE || is_stable_by_settings(function);
+	return paxos_original_volatility(function) == PROVOLATILE_IMMUTABLE ||
+		   is_stable_by_settings(function);
 }
 
 static bool
@@ -189,7 +195,7 @@ is_unsafe_call(Oid function, void *context)
 
 	if (is_unsafe_object(v, ProcedureRelationId, function))
 		return true;
-	if (v->is_inlined ? func_volatile(function) != PROVOLATILE_IMMUTABLE
+	if (v->is_inlined ? paxos_original_volatility(function) != PROVOLATILE_IMMUTABLE
 					  : !paxos_function_may_be_called(function))
 		return fail(v,
 					psprintf("It calls %s, which is not immutable.", format_procedure(function)));
@@ -225,7 +231,7 @@ bool
 paxos_function_may_be_chosen(Oid function)
 {
 	return !paxos_function_is_trusted(function) ||
-		   (func_volatile(function) == PROVOLATILE_IMMUTABLE &&
+		   (paxos_original_volatility(function) == PROVOLATILE_IMMUTABLE &&
 			portability_trouble(function) == NULL);
 }
 
@@ -432,7 +438,8 @@ differs_between_nodes(Oid function, void *context)
 {
 	CallSite *site = context;
 
-	if (function < FirstGenbkiObjectId && func_volatile(function) == PROVOLATILE_IMMUTABLE &&
+	if (function < FirstGenbkiObjectId &&
+		paxos_original_volatility(function) == PROVOLATILE_IMMUTABLE &&
 		get_func_prokind(function) == PROKIND_FUNCTION && !get_func_retset(function))
 		site->why = paxos_portable_call(
 			function, exprInputCollation(site->node),

@@ -50,6 +50,7 @@
 #include "utils/rel.h"
 #include "utils/typcache.h"
 
+#include "base/built_in.h"
 #include "base/compat.h"
 #include "ddl/bindings/reparse.h"
 #include "ddl/catalog/object.h"
@@ -201,7 +202,7 @@ calls_not_built_in(Node *node, void *context)
 static bool
 needs_origin_itself(Node *expr)
 {
-	return contain_mutable_functions(expr) || calls_not_built_in(expr, NULL) ||
+	return paxos_contains_mutable(expr) || calls_not_built_in(expr, NULL) ||
 		   uses_replicated(expr, NULL);
 }
 
@@ -414,7 +415,7 @@ paxos_check_needs_origin(const ConstrCheck *check, bool varying)
 {
 	Node *expr = stringToNode(check->ccbin);
 
-	return (varying && paxos_portable_may_vary(expr)) || contain_mutable_functions(expr) ||
+	return (varying && paxos_portable_may_vary(expr)) || paxos_contains_mutable(expr) ||
 		   calls_replicated(expr);
 }
 

@@ -19,6 +19,7 @@
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
+#include "base/built_in.h"
 #include "base/compat.h"
 #include "values/expression_rules.h"
 
@@ -143,6 +144,8 @@ paxos_expr_readable_function(Oid function, FormData_pg_proc *proc)
 	if (!HeapTupleIsValid(tuple))
 		return false;
 	*proc = *(Form_pg_proc) GETSTRUCT(tuple);
+	paxos_make_original(
+		proc); /* the executor calls the compiled-in function, whatever has replaced it */
 	good = proc->prokind == PROKIND_FUNCTION && !proc->proretset &&
 		   proc->provolatile == PROVOLATILE_IMMUTABLE && proc->prolang == INTERNALlanguageId &&
 		   !OidIsValid(proc->provariadic) && proc->pronargs <= FUNC_MAX_ARGS &&

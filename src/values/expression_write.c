@@ -22,6 +22,7 @@
 #include "utils/syscache.h"
 #include "utils/typcache.h"
 
+#include "base/built_in.h"
 #include "base/builtin_call.h"
 #include "base/catalog_scan.h"
 #include "base/compat.h"
@@ -372,7 +373,8 @@ put_call(Writer *w, char tag, Oid function, Oid collation, List *args)
 	if (w->out == NULL)
 	{
 		if (!paxos_expr_readable_function(function, &proc) || list_length(args) != proc.pronargs ||
-			takes_other_type(function, args))
+			takes_other_type(function, args) ||
+			paxos_built_in_is_redefined(ProcedureRelationId, function))
 			return cannot_function(w, function);
 		if (!check_collation(w, collation) || !check_call_travels(w, function, collation, args))
 			return false;
