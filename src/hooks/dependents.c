@@ -45,8 +45,10 @@
 #include "utils/syscache.h"
 
 #include "convert/obstacles.h"
+#include "ddl/bindings/altered_built_in.h"
 #include "ddl/bindings/binding.h"
 #include "ddl/apply/definition.h"
+#include "ddl/bindings/members_built_ins.h"
 #include "extensions/apply.h"
 #include "ddl/apply/names.h"
 #include "extensions/catalog.h"
@@ -672,6 +674,7 @@ paxos_dependents_install(void)
 {
 	paxos_check_local_dependents = check_table;
 	paxos_require_cast = paxos_ddl_require_cast;
+	paxos_ask_for_built_ins = paxos_members_compare_built_ins;
 	paxos_lock_schema_with = paxos_lock_object_for_apply;
 	RegisterXactCallback(at_transaction_end, NULL);
 	RegisterSubXactCallback(forget_touched_inside, NULL);

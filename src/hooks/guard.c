@@ -387,6 +387,7 @@ static void
 route_statement(PaxosUtility *u)
 {
 	Node *parse = u->pstmt->utilityStmt;
+	ObjectAddress subject;
 	List *parts;
 	bool warns;
 
@@ -416,7 +417,9 @@ route_statement(PaxosUtility *u)
 		return;
 	}
 	warns = paxos_unreplicated_check(parse);
+	subject = paxos_unreplicated_subject(parse);
 	run_remaining(u);
+	paxos_unreplicated_check_result(parse, &subject);
 	check_extensions(parse);
 	if (warns)
 		paxos_unreplicated_warn(parse);

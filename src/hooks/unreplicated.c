@@ -4,7 +4,8 @@
  *
  * Creating an object that only this node would have is rejected.  Changing what every node has of its own, such as an
  * extension or a built-in function, is part of many installations, and raises a warning.  With paxos.ddl = tables the
- * user asks for a local effect, and gets neither.
+ * user asks for a local effect, and gets neither.  But with any setting, such an object must stay as replicated definitions
+ * have found it.
  *
  * docs/sql-support.md classifies every command, and a test compares it with what happens.
  *
@@ -13,6 +14,7 @@
 #include "postgres.h"
 
 #include "access/transam.h"
+#include "access/xact.h"
 #include "catalog/catalog.h"
 #include "catalog/dependency.h"
 #include "catalog/namespace.h"
@@ -29,13 +31,18 @@
 #include "tcop/utility.h"
 #include "utils/lsyscache.h"
 
+#include "base/built_in.h"
 #include "base/settings.h"
 #include "base/utility.h"
+#include "ddl/bindings/altered_built_in.h"
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/object_name.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/origin/object_statement.h"
+#include "extensions/altered_member.h"
 #include "extensions/record.h"
+#include "gate/index_code.h"
+#include "gate/index_code_check.h"
 #include "hooks/unreplicated.h"
 #include "tables/table.h"
 
@@ -119,18 +126,36 @@ changes_extension(Node *stmt)
 	}
 }
 
+static bool
+replaces(const Node *stmt)
+{
+	return (IsA(stmt, DefineStmt) && ((const DefineStmt *) stmt)->replace) ||
+		   (IsA(stmt, CreateFunctionStmt) && ((const CreateFunctionStmt *) stmt)->replace);
+}
+
+/* The object that the statement alters or replaces.  ALTER names a relation in another way. */
+static bool
+find_object(Node *stmt, ObjectAddress *object)
+{
+	ObjectType type;
+	Node *name;
+
+	if (IsA(stmt, AlterTypeStmt))
+		return paxos_object_find(OBJECT_TYPE, (Node *) ((AlterTypeStmt *) stmt)->typeName, object);
+	if (replaces(stmt) && paxos_object_made_by(stmt, &type, &name))
+		name = paxos_object_rename(type, name, paxos_object_creation_schema(type, name), NULL);
+	else if (!paxos_object_changed_by(stmt, &type, &name))
+		return false;
+	return paxos_object_find(type, name, object);
+}
+
 /* One that is built in, or belongs to an extension. */
 static bool
 changes_installed_object(Node *stmt)
 {
 	ObjectAddress object;
-	ObjectType type;
-	Node *name;
-	bool replaces = IsA(stmt, DefineStmt) && ((DefineStmt *) stmt)->replace;
 
-	return (replaces ? paxos_object_made_by(stmt, &type, &name)
-					 : paxos_object_changed_by(stmt, &type, &name)) &&
-		   paxos_object_find(type, name, &object) &&
+	return find_object(stmt, &object) &&
 		   (object.objectId < FirstNormalObjectId ||
 			OidIsValid(getExtensionOfObject(object.classId, object.objectId)));
 }
@@ -166,22 +191,97 @@ relation_changed_by(Node *stmt)
 	}
 }
 
-/* A view, composite type or local table of a replicated extension. */
-static bool
-changes_member_relation(Node *stmt)
+/* A composite type has the address of the type.  The OID is invalid if there is none. */
+static ObjectAddress
+find_relation(Node *stmt)
 {
 	RangeVar *name = relation_changed_by(stmt);
-	ObjectAddress member = {RelationRelationId, InvalidOid, 0};
+	Oid relid = name != NULL ? RangeVarGetRelid(name, NoLock, true) : InvalidOid;
+
+	if (get_rel_relkind(relid) == RELKIND_COMPOSITE_TYPE)
+		return (ObjectAddress){TypeRelationId, get_rel_type_id(relid), 0};
+	return (ObjectAddress){RelationRelationId, relid, 0};
+}
+
+static bool
+is_local_member(const ObjectAddress *object)
+{
 	int64 id;
 
-	if (name != NULL)
-		member.objectId = RangeVarGetRelid(name, NoLock, true);
-	if (!OidIsValid(member.objectId))
-		return false;
-	if (get_rel_relkind(member.objectId) == RELKIND_COMPOSITE_TYPE)
-		ObjectAddressSet(member, TypeRelationId, get_rel_type_id(member.objectId));
-	return OidIsValid(paxos_replicated_extension_of(&member)) &&
-		   paxos_object_place(&member, &id) == PAXOS_PLACE_LOCAL;
+	return OidIsValid(paxos_replicated_extension_of(object)) &&
+		   paxos_object_place(object, &id) == PAXOS_PLACE_LOCAL;
+}
+
+/* A built-in view, or a view, composite type or local table of a replicated extension. */
+static bool
+changes_installed_relation(Node *stmt)
+{
+	ObjectAddress relation = find_relation(stmt);
+
+	return OidIsValid(relation.objectId) &&
+		   (relation.objectId < FirstNormalObjectId || is_local_member(&relation));
+}
+
+/* Does it change the name of an object, or the values of a type? */
+static bool
+reshapes(const Node *stmt)
+{
+	return IsA(stmt, RenameStmt) || IsA(stmt, AlterObjectSchemaStmt) || IsA(stmt, AlterEnumStmt) ||
+		   IsA(stmt, AlterDomainStmt) ||
+		   (IsA(stmt, AlterTableStmt) && ((const AlterTableStmt *) stmt)->objtype == OBJECT_TYPE);
+}
+
+static bool
+redefines(const Node *stmt)
+{
+	return reshapes(stmt) || IsA(stmt, AlterFunctionStmt) || IsA(stmt, AlterTSDictionaryStmt) ||
+		   IsA(stmt, AlterTSConfigurationStmt) || replaces(stmt);
+}
+
+ObjectAddress
+paxos_unreplicated_subject(Node *stmt)
+{
+	ObjectAddress object;
+
+	if (creating_extension || !redefines(stmt))
+		return InvalidObjectAddress;
+	return find_object(stmt, &object) ? object : find_relation(stmt);
+}
+
+/* The body of an index's function can be a string, which has to be parsed again. */
+static void
+check_built_in(const ObjectAddress *object)
+{
+	ListCell *lc;
+
+	paxos_require_change_unused(object);
+	if (!paxos_built_in_is_redefined(object->classId, object->objectId))
+		return;
+	foreach (lc, paxos_code_users())
+		paxos_code_check(lfirst(lc));
+}
+
+/* A node that joins runs the script while it loads its snapshot, so nobody could repeat the change there in time. */
+static void
+check_member(Node *stmt, const ObjectAddress *member)
+{
+	paxos_member_require_unused(member);
+	if (reshapes(stmt) && paxos_replicates_all_ddl())
+		reject(psprintf("this change of %s", getObjectDescription(member, false)),
+			   "It is a member of an extension, and a node that joins the cluster gets it from "
+			   "the extension's script.");
+}
+
+void
+paxos_unreplicated_check_result(Node *stmt, const ObjectAddress *subject)
+{
+	if (!OidIsValid(subject->objectId))
+		return;
+	CommandCounterIncrement();
+	if (subject->objectId < FirstNormalObjectId)
+		check_built_in(subject);
+	else if (is_local_member(subject))
+		check_member(stmt, subject);
 }
 
 static bool
@@ -241,7 +341,7 @@ paxos_unreplicated_check(Node *stmt)
 	if (IsA(stmt, DefineStmt) && ((DefineStmt *) stmt)->kind == OBJECT_TYPE)
 		reject("creating a base type", NEEDS_LIBRARY);
 	return changes_extension(stmt) || changes_installed_object(stmt) ||
-		   changes_member_relation(stmt) ||
+		   changes_installed_relation(stmt) ||
 		   (IsA(stmt, GrantStmt) && changes_lasting_privileges((GrantStmt *) stmt));
 }
 

@@ -5,11 +5,16 @@
 #ifndef PAXOS_HOOKS_UNREPLICATED_H
 #define PAXOS_HOOKS_UNREPLICATED_H
 
+#include "catalog/objectaddress.h"
 #include "nodes/nodes.h"
 
 /* Call this for a statement that is not about a replicated object.  If it returns true, warn when that has succeeded. */
 extern bool paxos_unreplicated_check(Node *stmt);
 extern void paxos_unreplicated_warn(Node *stmt);
+
+/* Before such a statement: the object that it redefines, if any.  Afterwards: an error if that must stay as it was. */
+extern ObjectAddress paxos_unreplicated_subject(Node *stmt);
+extern void paxos_unreplicated_check_result(Node *stmt, const ObjectAddress *subject);
 
 /* Call this for each relation that an INSERT, UPDATE or DELETE changes. */
 extern void paxos_unreplicated_check_catalog(Oid relid);

@@ -49,6 +49,7 @@
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "ddl/apply/statement.h"
+#include "ddl/bindings/altered_built_in.h"
 #include "ddl/bindings/binding.h"
 #include "ddl/bindings/call.h"
 #include "ddl/bindings/loadable.h"
@@ -593,6 +594,7 @@ paxos_loadable_check_altered(const ObjectAddress *object)
 		char *description;
 		char *problem;
 
+		paxos_require_original_built_ins(part, true);
 		if (!paxos_needs_parsing(part))
 			continue;
 		paxos_reparse_check_names(part->classId, part->objectId);
@@ -614,6 +616,8 @@ paxos_loadable_check_new(const ObjectAddress *object)
 {
 	ListCell *lc;
 
+	foreach (lc, parts_of(object))
+		paxos_require_original_built_ins(lfirst(lc), false);
 	paxos_loadable_check_altered(object);
 	if (object->classId == ProcedureRelationId &&
 		func_volatile(object->objectId) == PROVOLATILE_IMMUTABLE)

@@ -38,6 +38,7 @@
 #include "base/address_list.h"
 #include "base/compat.h"
 #include "command/command.h"
+#include "ddl/bindings/altered_built_in.h"
 #include "ddl/bindings/reparse.h"
 #include "ddl/catalog/cascade.h"
 #include "ddl/catalog/object.h"
@@ -454,6 +455,7 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, const List *suspects)
 	{
 		const ObjectAddress *part = lfirst(lc);
 
+		paxos_require_original_built_ins(part, paxos_table_id(relid) != 0);
 		paxos_reparse_check_names(part->classId, part->objectId);
 		if (paxos_part_names_relation(part, relid))
 			paxos_ddl_not_supported("an expression that names its own table, or a part of it,",
@@ -479,4 +481,6 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, const List *suspects)
 	paxos_code_check_table(op, relid);
 	paxos_portable_check_table(relid, suspects);
 	op->may_take_long |= paxos_portable_table_takes_long(relid);
+	foreach (lc, parts)
+		paxos_require_original_elsewhere(lfirst(lc));
 }

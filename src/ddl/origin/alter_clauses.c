@@ -55,6 +55,7 @@
 #include "base/error.h"
 #include "command/command.h"
 #include "ddl/apply/alter.h"
+#include "ddl/bindings/altered_built_in.h"
 #include "ddl/bindings/reparse.h"
 #include "ddl/catalog/cascade.h"
 #include "ddl/catalog/object.h"
@@ -253,7 +254,8 @@ is_same_everywhere(ParseState *pstate, Node *expr, Oid type, int32 typmod)
 	if (value == NULL)
 		return true; /* PostgreSQL reports that */
 	/* Before it is simplified, which can leave nothing of a function in SQL. */
-	if (calls_users_function(value, NULL) || paxos_converts_to_origin_only(value))
+	if (calls_users_function(value, NULL) || paxos_converts_to_origin_only(value) ||
+		paxos_uses_altered_built_in(value))
 		return false;
 	assign_expr_collations(pstate, value);
 

@@ -106,14 +106,15 @@ shared_of(ObjectType type, List *names, bool *others)
 	return result;
 }
 
-/* It must not become replicated by itself: a node that joins would get it both from the snapshot and from the script. */
+/* It must not become replicated by itself: a node that joins would get it both from the snapshot and from a script, or initdb. */
 static bool
 is_made_by_script(ObjectType type, Node *name)
 {
 	ObjectAddress object;
 
 	return paxos_object_find(type, name, &object) && !is_shared(&object) &&
-		   OidIsValid(paxos_replicated_extension_of(&object));
+		   ((object.objectId < FirstNormalObjectId && type != OBJECT_SCHEMA) ||
+			OidIsValid(paxos_replicated_extension_of(&object)));
 }
 
 /* A view, sequence or foreign table. */

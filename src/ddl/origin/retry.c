@@ -75,6 +75,7 @@
 #include "ddl/origin/retry.h"
 #include "ddl/origin/transaction.h"
 #include "ddl/trial/trial.h"
+#include "extensions/altered_member.h"
 #include "gate/origin.h"
 #include "leases/advisory_fence.h"
 #include "leases/fence.h"
@@ -363,6 +364,7 @@ paxos_ddl_submit(PaxosDdlOp *op)
 		paxos_version_require_oldest();
 	if (op->extensions != NIL)
 		paxos_ddl_ask_extensions(op->extensions);
+	paxos_members_require_same(op);
 	paxos_ddl_ask_collations(op->collations);
 	paxos_sequence_mode_of_new(op);
 	paxos_need_casts(op);

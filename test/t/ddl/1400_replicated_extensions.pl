@@ -111,21 +111,20 @@ $n1->fails('ALTER FUNCTION first_kind SECURITY DEFINER', '42501', qr/must be own
 $n1->fails('DROP TABLE also', '2BP01', qr/extension kit requires it/, 'a member is not dropped by itself');
 $n1->fails('ALTER TABLE kind RENAME name TO title', '0A000', qr/extension's .* depends on it/, "the script's columns keep their names");
 like($n1->try("BEGIN; $_; ROLLBACK")->{err}, qr/WARNING: .*on this node only/, "$_ warns")
-  for 'ALTER VIEW kinds SET (security_barrier)', 'ALTER VIEW kinds RENAME TO sorts', q{COMMENT ON COLUMN kinds.id IS 'key'};
+  for 'ALTER VIEW kinds ALTER id SET DEFAULT 1', q{COMMENT ON COLUMN kinds.id IS 'key'};
 
 # These would make a member a replicated object, which a newcomer could not create beside the script's.
-like($n1->try($_)->{err}, qr/WARNING: .*on this node only/, "$_ warns")
-  for 'CREATE OR REPLACE VIEW kit.answer AS SELECT 1 AS v', 'CREATE OR REPLACE AGGREGATE kit.total(int) (SFUNC = int4pl, STYPE = int)';
-quietly($n1, 'CREATE SCHEMA IF NOT EXISTS workshop');
+like($n1->try('CREATE OR REPLACE VIEW kit.answer AS SELECT 1 AS v')->{err}, qr/WARNING: .*on this node only/, 'replacing a view warns');
+quietly($n1, 'CREATE OR REPLACE AGGREGATE kit.total(int) (SFUNC = int4pl, STYPE = int)', 'CREATE SCHEMA IF NOT EXISTS workshop');
 is($n2->sql(q{SELECT count(*) FROM paxos.objects WHERE identity ~ 'answer|total|workshop'}), 0, "members stay the script's");
 
 # The state of a member finds it by its name.
 $n2->sql('ALTER FUNCTION yours OWNER TO app; GRANT CREATE ON SCHEMA kit TO app');
 $n3->sql('SET paxos.ddl = tables; CREATE FUNCTION kit.theirs() RETURNS int RETURN 2');
-$n1->sql('ALTER FUNCTION yours RENAME TO theirs', user => 'app');
+$n1->sql('SET paxos.ddl = tables; ALTER FUNCTION yours RENAME TO theirs', user => 'app');
 $n1->fails(q{COMMENT ON FUNCTION theirs IS 'mine'}, '55000', qr/does not exist.*belongs to another role/s,
 	"a renamed member is missing on one node, and does not take over another's local object on the next", user => 'app');
-$n1->sql('ALTER FUNCTION theirs RENAME TO yours', user => 'app');
+$n1->sql('SET paxos.ddl = tables; ALTER FUNCTION theirs RENAME TO yours', user => 'app');
 $n3->sql('DROP FUNCTION theirs');
 $n2->sql('ALTER FUNCTION yours OWNER TO CURRENT_USER');
 my $members = q{SELECT pg_describe_object(classid, objid, 0), provolatile, proacl, prosrc, obj_description(p.oid), relowner::regrole,}
