@@ -11,6 +11,7 @@
 #include "postgres.h"
 
 #include "access/xact.h"
+#include "catalog/namespace.h"
 #include "catalog/pg_extension.h"
 #include "catalog/pg_namespace.h"
 #include "commands/extension.h"
@@ -84,7 +85,7 @@ write_alter(PaxosUtility *u, PaxosDdlOp *op)
 	else
 	{
 		ObjectAddress extension = {ExtensionRelationId, get_extension_oid(op->schema, false), 0};
-		int64 target = paxos_object_id(NamespaceRelationId, paxos_object_schema(&extension));
+		int64 target = paxos_object_id(NamespaceRelationId, get_namespace_oid(schema, false));
 
 		if (target != 0)
 			paxos_object_need(op, target);

@@ -85,6 +85,11 @@ is($n1->try("BEGIN; $_; COMMIT")->{err}, '', "one transaction: $_")
   'CREATE TYPE swapped AS ENUM (); COMMIT; BEGIN; DROP TYPE swapped; CREATE TABLE swapped (id int)';
 is($c->same_everywhere(q{SELECT extnamespace::regnamespace FROM pg_extension WHERE extname = 'pg_trgm'}, 'the extension'), 'new', '... has moved');
 
+$n1->sql('CREATE SCHEMA target');
+$sessions[0]->query('BEGIN; ALTER EXTENSION pg_trgm SET SCHEMA target');
+$n2->fails(q{SET lock_timeout = '100ms'; DROP SCHEMA target}, '55P03', qr/lock timeout/, 'its next schema is locked');
+is($sessions[0]->query('COMMIT'), '', '... until the move commits');
+
 $n3->sql('SET paxos.ddl = tables; CREATE TABLE taken (id int)');
 $n1->fails('BEGIN; CREATE SCHEMA more; CREATE TABLE taken (id int)', '55000', qr/already exists/, "another node's own objection counts");
 $n1->fails('BEGIN; SET paxos.local_writes = allow; CREATE SCHEMA more; SET paxos.ddl = tables; CREATE SCHEMA here;'
