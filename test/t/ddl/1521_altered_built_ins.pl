@@ -6,7 +6,7 @@
 #	the other members are asked (paxos_members_compare_built_ins) ("another node's change")
 #	a node reads commands with the original functions (paxos_make_original) ("single-row statements")
 #	a rewritten row is compared with postgres.bki (original_row) ("as before")
-#	which nodes evaluate a constraint does not depend on the change (paxos_contains_mutable) ("the fast path")
+#	which nodes evaluate a constraint does not depend on the change (paxos_contains_mutable) ("its domain")
 use strict;
 use warnings;
 use PaxosCluster;
@@ -46,6 +46,8 @@ is($n1->try("CREATE VIEW joined AS SELECT $text FROM post")->{err}, '', 'a view 
 
 $n2->sql("CREATE TABLE checked (id int PRIMARY KEY, tags text[] CHECK ($text <> ''))");
 unlike($n1->sql(q{EXPLAIN INSERT INTO checked VALUES (1, '{a}')}), qr/PaxosKeyed/, "another node's constraint keeps the fast path closed");
+$n2->sql(q{CREATE DOMAIN morning AS timestamptz CHECK (to_char(VALUE, 'HH24') < '12')});
+$n1->fails('CREATE TABLE shift (at morning[])', '0A000', qr/every node would have to check a domain/, '... and its domain is not immutable here either');
 $n1->sql(q{INSERT INTO checked VALUES (1, '{a}'); INSERT INTO post VALUES (1, '{a,b}', 'Text', '2020-01-01 23:00Z')});
 $n1->sql(q{SET TimeZone = 'Asia/Tokyo'; UPDATE post SET body = to_char(at, 'DD') WHERE id = 1});
 $n1->sql(q{SET TimeZone = 'Asia/Tokyo'; ALTER TABLE post ALTER at TYPE text USING to_char(at, 'HH24')});
@@ -84,9 +86,11 @@ $n1->fails(q{ALTER DOMAIN word ADD CHECK (backwards(VALUE) <> '')}, '0A000', $ch
 $n1->sql('ALTER TABLE post ALTER at TYPE text USING backwards(at)');
 is($c->same_everywhere('SELECT at FROM post', 'USING with a renamed function'), '80', '... sends the rows');
 
-my $shout = q{UPDATE post SET body = upper(body || 'a') WHERE id = 1};
+$n2->sql(q{CREATE TABLE note (id int PRIMARY KEY, body text COLLATE "C"); INSERT INTO note VALUES (1, '')});
+my $shout = q{UPDATE note SET body = upper(body || 'a') WHERE id = 1};
+like($n2->sql("EXPLAIN $shout"), qr/PaxosKeyed/, 'a statement takes the fast path on another node');
 $_->sql($shout) for $n2, $n1;
-is($c->same_everywhere('SELECT body FROM post', 'single-row statements beside a replaced function'), '02Aa', "... have the origin's result");
+is($c->same_everywhere('SELECT body FROM note', 'single-row statements beside a replaced function'), 'Aa', "... have the origin's result");
 
 $n2->fails($_, '55000', qr/node1.*has been changed/, "another node's change: $_ is rejected")
   for 'CREATE INDEX ON post (upper(body))', q{CREATE TABLE doc (t text, v tsvector GENERATED ALWAYS AS (to_tsvector('german', t)) STORED)},
