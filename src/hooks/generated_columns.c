@@ -71,12 +71,16 @@ open_tables(const PlannedStmt *stmt)
 	return tables;
 }
 
-/* From version 16 on, PostgreSQL would do that at the first row. */
+/*
+ * From version 16 on, PostgreSQL would do that at the first row.  Version 15 has done it for each table that the statement
+ * updates.  It has one choice for updates and inserts, so choosing for the parent of a MERGE would leave new rows incomplete.
+ */
 static void
 choose_columns(ResultRelInfo *result, EState *estate)
 {
-	(void) ExecGetExtraUpdatedCols(result, estate);
 #if PG_VERSION_NUM >= 160000
+	(void) ExecGetExtraUpdatedCols(result, estate);
+
 	/* If it has chosen none, version 18 would choose again for each row. */
 	if (result->ri_GeneratedExprsU == NULL)
 		result->ri_GeneratedExprsU =
