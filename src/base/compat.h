@@ -554,4 +554,13 @@ paxos_have_free_procs(int n)
 #define PaxosTakeEnforcement(c, attribute) ((void) 0)
 #endif
 
+/* Reading the summary of a BRIN range. */
+#if PG_VERSION_NUM >= 170000
+#define PaxosBrinOpenMap brinRevmapInitialize
+#define PaxosBrinGetTuple brinGetTupleForHeapBlock
+#else
+#define PaxosBrinOpenMap(...) brinRevmapInitialize(__VA_ARGS__, NULL)
+#define PaxosBrinGetTuple(...) brinGetTupleForHeapBlock(__VA_ARGS__, NULL)
+#endif
+
 #endif /* PAXOS_COMPAT_H */
