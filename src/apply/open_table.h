@@ -91,6 +91,7 @@ typedef struct PaxosRelInfo
 	uint64 serial;     /* another one each time it is built */
 	Oid owner;
 	bool has_domain;
+	bool has_brin;
 	int natts;
 	PaxosColumnInfo *columns;
 	Oid pk_index;

@@ -50,6 +50,7 @@
 #include "gate/index_code.h"
 #include "gate/index_code_check.h"
 #include "gate/overload_trust.h"
+#include "indexes/entry.h"
 #include "keyed/submit.h"
 #include "parallel_apply/origin.h"
 #include "replicated/database.h"
@@ -460,6 +461,8 @@ convert(PaxosConversion *conversion)
 		paxos_code_check_overloads(lfirst(lc));
 		paxos_code_note_checked(lfirst(lc));
 	}
+	foreach (lc, paxos_tables_among(conversion->objects))
+		paxos_index_entry_check_table(lfirst_oid(lc));
 	restore_unlogged(unlogged);
 
 	propagate_at_commit();

@@ -71,6 +71,7 @@
 #include "gate/index_code.h"
 #include "gate/index_code_check.h"
 #include "gate/overload_trust.h"
+#include "indexes/entry.h"
 #include "replicated/database.h"
 #include "sequences/owned_catalog.h"
 #include "snapshot/object_order.h"
@@ -727,11 +728,22 @@ check_original(void *table)
 }
 
 static void
+check_index_entries(void *table)
+{
+	paxos_index_entry_check_table(((Table *) table)->relid);
+}
+
+static void
 check_tables(Search *search, List *tables, void (*report)(void))
 {
 	bool any_failed = false;
 	ListCell *lc;
 
+	foreach (lc, tables)
+	{
+		search->object = ((Table *) lfirst(lc))->description;
+		(void) passes(search, check_index_entries, lfirst(lc));
+	}
 	foreach (lc, tables)
 		move_table_away(((Table *) lfirst(lc))->relid);
 	foreach (lc, tables)

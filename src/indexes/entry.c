@@ -17,6 +17,9 @@
  *
  * GIN extracts its keys itself.  They are compressed with pglz (replicated/stored_form.c), unless they have the column's type.
  *
+ * A BRIN index can take a row on one node and refuse it on another (indexes/brin_summary.c).  Its entries are checked wherever
+ * a row or an index can still be rejected for all nodes.  Snapshots and maintenance take the rows as they are.
+ *
  * State: the insert functions that have been replaced.
  */
 #include "postgres.h"
@@ -28,19 +31,25 @@
 #include "access/htup_details.h"
 #include "access/parallel.h"
 #include "access/table.h"
+#include "access/tableam.h"
 #include "access/toast_compression.h"
 #include "access/toast_internals.h"
 #include "access/xact.h"
+#include "catalog/index.h"
 #include "catalog/indexing.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_am.h"
 #include "catalog/pg_inherits.h"
 #include "catalog/pg_type.h"
+#include "executor/executor.h"
+#include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "parser/parse_coerce.h"
+#include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
+#include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
 #include "apply/execution.h"
@@ -48,6 +57,7 @@
 #include "base/error.h"
 #include "base/stand_aside.h"
 #include "base/version.h"
+#include "indexes/brin_summary.h"
 #include "indexes/entry.h"
 #include "replicated/stored_form.h"
 #include "row_locks/access_method.h"
@@ -193,6 +203,24 @@ check_gist_key(Relation index, Datum *values, bool *isnull)
 	freeGISTstate(state);
 }
 
+static bool
+applies_command_of_1_4(void)
+{
+	return paxos_applying && paxos_execution.working != NULL &&
+		   paxos_execution.version >= PAXOS_VERSION_1_4;
+}
+
+/* A pending index is not valid.  It must prove that CREATE INDEX would succeed (indexes/pending_rows.c). */
+static bool
+can_reject_build(Relation index)
+{
+	if (!index->rd_index->indisvalid)
+		return true;
+	if (!paxos_applying)
+		return paxos_trying;
+	return applies_command_of_1_4() && paxos_execution.inside == PAXOS_COMMAND_DDL;
+}
+
 static void
 build_entry(Relation index, ItemPointer tid, Datum *values, bool *isnull, bool alive, void *arg)
 {
@@ -200,6 +228,8 @@ build_entry(Relation index, ItemPointer tid, Datum *values, bool *isnull, bool a
 	Entry e = {build->table, index, build->expressions, values, isnull};
 
 	values = begin_entry(&e);
+	if (alive && can_reject_build(index) && paxos_brin_can_overflow(index))
+		paxos_brin_check_entry(index, values, isnull);
 	paxos_among_neighbors = combines_keys(index);
 	build->callback(index, tid, values, isnull, alive, build->state);
 	paxos_among_neighbors = false;
@@ -252,13 +282,18 @@ insert_entry(Relation index, Datum *values, bool *isnull, ItemPointer tid, Relat
 			 IndexUniqueCheck check, bool unchanged, IndexInfo *info)
 {
 	Entry e = {table, index, info->ii_Expressions, values, isnull};
+	bool can_overflow = paxos_brin_can_overflow(index);
 	bool is_unique;
 
 	values = begin_entry(&e);
 	if (paxos_applying && paxos_kind_is_keyed(paxos_execution.inside) &&
 		index->rd_rel->relam == GIST_AM_OID)
 		check_gist_key(index, values, isnull);
+	if (can_overflow && (!paxos_applying || !index->rd_index->indisvalid))
+		paxos_brin_check_entry(index, values, isnull);
 	paxos_among_neighbors = combines_keys(index);
+	if (can_overflow && applies_command_of_1_4())
+		paxos_brin_make_room(index, values, isnull, tid);
 	is_unique =
 		replaced_of(index)->insert(index, values, isnull, tid, table, check, unchanged, info);
 	paxos_among_neighbors = false;
@@ -300,6 +335,101 @@ prepare_indexes(Relation rel)
 		RelationClose(index);
 	}
 	list_free(indexes);
+}
+
+/* ---- rows that get no entry at this moment ---- */
+
+bool
+paxos_has_brin_index(Relation table)
+{
+	List *indexes = RelationGetIndexList(table);
+	bool found = false;
+	ListCell *lc;
+
+	foreach (lc, indexes)
+	{
+		HeapTuple index = SearchSysCache1(RELOID, ObjectIdGetDatum(lfirst_oid(lc)));
+
+		if (!HeapTupleIsValid(index))
+			continue;
+		found |= ((Form_pg_class) GETSTRUCT(index))->relam == BRIN_AM_OID;
+		ReleaseSysCache(index);
+	}
+	list_free(indexes);
+	return found;
+}
+
+void
+paxos_index_entry_check_row(const ResultRelInfo *table, TupleTableSlot *row, EState *estate)
+{
+	ExprContext *econtext = GetPerTupleExprContext(estate);
+
+	econtext->ecxt_scantuple = row;
+	for (int i = 0; i < table->ri_NumIndices; i++)
+	{
+		Relation index = table->ri_IndexRelationDescs[i];
+		IndexInfo *info = table->ri_IndexRelationInfo[i];
+		Datum values[INDEX_MAX_KEYS];
+		bool isnull[INDEX_MAX_KEYS];
+		Entry e = {table->ri_RelationDesc, index, info->ii_Expressions, values, isnull};
+
+		if (!paxos_brin_can_overflow(index))
+			continue;
+		if (info->ii_PredicateState == NULL)
+			info->ii_PredicateState = ExecPrepareQual(info->ii_Predicate, estate);
+		if (!ExecQual(info->ii_PredicateState, econtext))
+			continue;
+		FormIndexDatum(info, row, estate, values, isnull);
+		paxos_brin_check_entry(index, begin_entry(&e), isnull);
+		end_entry(&e);
+	}
+}
+
+static void
+check_rows(Relation table)
+{
+	EState *estate = CreateExecutorState();
+	MemoryContext caller = MemoryContextSwitchTo(estate->es_query_cxt);
+	ResultRelInfo *result = makeNode(ResultRelInfo);
+	TupleTableSlot *row = table_slot_create(table, NULL);
+	Snapshot snapshot = RegisterSnapshot(GetLatestSnapshot());
+	TableScanDesc scan = table_beginscan(table, snapshot, 0, NULL);
+
+	InitResultRelInfo(result, table, 0, NULL, 0);
+	ExecOpenIndices(result, false);
+	while (table_scan_getnextslot(scan, ForwardScanDirection, row))
+	{
+		CHECK_FOR_INTERRUPTS();
+		paxos_index_entry_check_row(result, row, estate);
+		ResetPerTupleExprContext(estate);
+	}
+	ExecCloseIndices(result);
+	table_endscan(scan);
+	UnregisterSnapshot(snapshot);
+	ExecDropSingleTupleTableSlot(row);
+	MemoryContextSwitchTo(caller);
+	FreeExecutorState(estate);
+}
+
+void
+paxos_index_entry_check_table(Oid relid)
+{
+	Relation table = table_open(relid, AccessShareLock);
+
+	if (RELKIND_HAS_TABLE_AM(table->rd_rel->relkind) && paxos_has_brin_index(table))
+	{
+		int nest_level = NewGUCNestLevel();
+		Oid caller;
+		int security;
+
+		GetUserIdAndSecContext(&caller, &security);
+		SetUserIdAndSecContext(table->rd_rel->relowner, security | SECURITY_LOCAL_USERID_CHANGE |
+															SECURITY_RESTRICTED_OPERATION);
+		check_rows(table);
+		AtEOXact_GUC(false, nest_level);
+		SetUserIdAndSecContext(caller, security);
+	}
+	table_close(table, NoLock);
 }
 
 /* ---- the settings of index columns ---- */

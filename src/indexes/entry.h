@@ -5,6 +5,7 @@
 #ifndef PAXOS_INDEXES_ENTRY_H
 #define PAXOS_INDEXES_ENTRY_H
 
+#include "nodes/execnodes.h"
 #include "nodes/parsenodes.h"
 #include "utils/relcache.h"
 
@@ -12,6 +13,15 @@
 
 /* Call this for an open index of a consensus table.  It is enough to have it open when a row is stored. */
 extern void paxos_index_entry_prepare(Relation index);
+
+extern bool paxos_has_brin_index(Relation table);
+
+/* Raises 54000 if the row is too long for one of the open BRIN indexes (indexes/brin_summary.c). */
+extern void paxos_index_entry_check_row(const ResultRelInfo *table, TupleTableSlot *row,
+										EState *estate);
+
+/* The same for all rows, if other nodes are about to get them.  Expressions are evaluated as the table's owner. */
+extern void paxos_index_entry_check_table(Oid relid);
 
 /*
  * SET STORAGE and SET COMPRESSION also change an index whose keys have another type than the column, such as the elements of

@@ -55,6 +55,7 @@
 #include "feed/kv_version.h"
 #include "feed/record.h"
 #include "feed/subscription.h"
+#include "indexes/entry.h"
 #include "keyed/column.h"
 #include "keyed/cost_limit.h"
 #include "keyed/keyed_row.h"
@@ -306,6 +307,16 @@ record_change(PaxosApplyTable *t, TupleTableSlot *old, TupleTableSlot *new)
 		paxos_kv_version_of_row(old, new, paxos_change_position());
 }
 
+/* Not when the entries are inserted: an update needs them on some nodes only. */
+static void
+check_index_entries(PaxosApply *apply, PaxosApplyTable *t, TupleTableSlot *row)
+{
+	if (!t->info->has_brin || apply->version < PAXOS_VERSION_1_4)
+		return;
+	paxos_apply_open_indexes(apply, t);
+	paxos_index_entry_check_row(t->result, row, apply->estate);
+}
+
 static void
 check_computed(PaxosApply *apply, PaxosApplyTable *t, int at)
 {
@@ -382,6 +393,7 @@ update_row(PaxosApply *apply, PaxosApplyTable *t, const PaxosKeyedOp *op, PaxosE
 	complete_row(apply, t, t->fresh);
 	if (t->info->referred != NULL && changes_referred(t))
 		refuse_transactions_only(t);
+	check_index_entries(apply, t, t->fresh);
 
 	/* before anybody is ended for it */
 	paxos_apply_note_changed(t, true, t->fresh);
@@ -567,6 +579,7 @@ paxos_apply_keyed(PaxosApply *apply, const PaxosKeyedOp *op, bool want_previous,
 	{
 		if (!proposed)
 			propose_row(apply, t, op);
+		check_index_entries(apply, t, t->proposed);
 		paxos_apply_note_changed(t, false, t->proposed);
 		record_change(t, NULL, t->proposed);
 		paxos_apply_store(apply, t, false);

@@ -42,6 +42,7 @@
 #include "ddl/origin/rewrite.h"
 #include "ddl/origin/statement.h"
 #include "ddl/origin/transaction.h"
+#include "indexes/entry.h"
 #include "table_locks/table_lock.h"
 #include "tables/normalize.h"
 #include "tables/table.h"
@@ -74,6 +75,7 @@ capture_all_rows(Oid relid)
 	TableScanDesc scan = table_beginscan_strat(rel, snapshot, 0, NULL, true, false);
 	bool restarts = paxos_writeset_restarts(false);
 
+	paxos_index_entry_check_table(relid);
 	paxos_writeset_truncates(relid);
 	(void) paxos_writeset_restarts(restarts);
 	paxos_writeset_changes(relid);

@@ -60,6 +60,7 @@
 #include "ddl/origin/retry.h"
 #include "ddl/origin/rewrite.h"
 #include "ddl/origin/transaction.h"
+#include "indexes/entry.h"
 #include "tables/foreign_key.h"
 #include "tables/normalize.h"
 #include "tables/table.h"
@@ -554,6 +555,7 @@ restore_rows(PaxosRewrite *r)
 	CommandCounterIncrement();
 	PaxosReindexRelation(r->relid, REINDEX_REL_CHECK_CONSTRAINTS);
 	CommandCounterIncrement();
+	paxos_index_entry_check_table(r->relid);
 }
 
 static void

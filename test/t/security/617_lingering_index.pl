@@ -88,14 +88,15 @@ unlike($session->query('ALTER TABLE o ADD CONSTRAINT i_ccnew UNIQUE USING INDEX 
 agree('also on its node');
 $reader->end;
 
-# Whether a key fits into a BRIN index depends on the summary, which a rollback does not undo.
-my $long = q{(SELECT string_agg(md5(i::text), '') FROM generate_series(1, 160) i)};
-$session->query(q{CREATE TABLE b (id int PRIMARY KEY, t text); INSERT INTO b VALUES (0, 'm'); CREATE INDEX ON b USING brin (t)});
+# Whether a key overflows in a GiST index depends on the inner pages, which a rollback does not undo.
+$session->query(q{CREATE TABLE b (id int PRIMARY KEY, p point); INSERT INTO b SELECT -i, point(i, i) FROM generate_series(1, 500) i; CREATE INDEX ON b USING gist (p)});
 $c->await_equal;
-$other->query("BEGIN; INSERT INTO b VALUES (9, 'a' || $long); ROLLBACK");
-is($session->query(q{SELECT applied FROM paxos_insert_if_not_exists('b', jsonb_build_object('id', 1, 't', 'z' || } . "$long))"), 't', 'a key fits on one node only');
+$other->query(q{BEGIN; INSERT INTO b VALUES (9, '(1e200,0)'); ROLLBACK});
+my $before = $n2->log_size;
+is($session->query(q{SELECT applied FROM paxos_insert_if_not_exists('b', '{"id": 1, "p": "(0,1e200)"}')}), 't', 'a key fits on one node only');
 $c->await_equal;
-is($n2->sql('SELECT count(*) FROM b'), 2, 'the other gets the row with a snapshot');
+is($n2->sql('SELECT count(*) FROM b'), 501, 'the other gets the row');
+like($n2->log_since($before), qr/loaded a snapshot/, 'with a snapshot');
 
 # A key that is too large by itself needs no vote.
 $n1->sql($_) for 'CREATE EXTENSION btree_gist', 'CREATE TABLE g (id int PRIMARY KEY, t text, p point); CREATE INDEX ON g USING gist (t)';
