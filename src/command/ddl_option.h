@@ -56,6 +56,9 @@
 /* CREATE TABLE: paxos_fkey_parents_altered() on the origin, if it has foreign keys to other tables. */
 #define PAXOS_OPTION_PARENTS_ALTERED "parents altered"
 
+/* Once for each table whose row type a column has: its number and that of its last change (ddl/catalog/row_type.c). */
+#define PAXOS_OPTION_ROW_TYPE "row type"
+
 /* The local schemas that get an object, each followed by its owner on the origin (ddl/apply/target_schema.c). */
 #define PAXOS_OPTION_TARGET_SCHEMAS "target schemas"
 

@@ -62,6 +62,7 @@
 #include "ddl/catalog/matview.h"
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
+#include "ddl/catalog/row_type.h"
 #include "ddl/deparse/object.h"
 #include "ddl/deparse/query.h"
 #include "ddl/deparse/table.h"
@@ -448,15 +449,16 @@ compare_values(Search *search, const List *session_settings)
 static List *
 list_tables(const List *objects)
 {
+	List *relids = paxos_tables_among(objects);
 	List *tables = NIL;
 	ListCell *lc;
 
-	foreach (lc, paxos_tables_among(objects))
+	foreach (lc, paxos_row_type_order(relids))
 	{
 		Table *table = palloc0(sizeof(Table));
 		ObjectAddress address;
 
-		table->relid = lfirst_oid(lc);
+		table->relid = list_nth_oid(relids, lfirst_int(lc));
 		ObjectAddressSet(address, RelationRelationId, table->relid);
 		table->description = getObjectDescription(&address, false);
 		if (paxos_is_consensus_table(table->relid))

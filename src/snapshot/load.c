@@ -19,6 +19,8 @@
  * commit chosen) = the slot.  It is flushed before it is published, because from
  * then on the acceptor acknowledges all slots up to there without storing them.
  *
+ * If a column has the row type of a table, the old tables are dropped first, and that table takes its place at once.
+ *
  * Log entries at or below the slot stay behind and are swept away by
  * acceptor/truncate.c; nobody reads them any more (paxos.fetch() refuses them: some
  * were accepted and never chosen).
@@ -227,6 +229,41 @@ make_loading_schemas(List *parts)
 	}
 }
 
+/* Marks the tables whose row types columns have (ddl/catalog/row_type.c).  Returns whether there are any. */
+static bool
+mark_sources(List *parts)
+{
+	List *types = NIL;
+	bool any = false;
+	ListCell *lp;
+	ListCell *lc;
+
+	foreach (lp, parts)
+	{
+		const char *definition = ((PaxosSourcePart *) lfirst(lp))->definition;
+
+		foreach (lc, definition != NULL ? castNode(CreateStmt, parse(definition))->tableElts : NIL)
+		{
+			const ColumnDef *column = lfirst(lc);
+
+			if (IsA(column, ColumnDef) && column->typeName != NULL)
+				types = list_append_unique(types, column->typeName->names);
+		}
+	}
+	foreach (lp, parts)
+	{
+		PaxosSourcePart *part = lfirst(lp);
+
+		part->is_source =
+			part->definition != NULL &&
+			list_member(types, list_make2(makeString(part->schema), makeString(part->name)));
+		any |= part->is_source;
+	}
+	return any;
+}
+
+static void take_place(PaxosSourcePart *part);
+
 /* A table as it is over there, beside the one that is here. */
 static void
 load_table(PaxosSourcePart *part, PaxosSnapshotSequences *sequences)
@@ -256,6 +293,8 @@ load_table(PaxosSourcePart *part, PaxosSnapshotSequences *sequences)
 	paxos_sequences_load(sequences, part->table_id, part->relid, described);
 	run(psprintf("ALTER TABLE %s OWNER TO %s", quote_qualified_identifier(schema, part->name),
 				 quote_identifier(part->owner)));
+	if (part->is_source)
+		take_place(part);
 }
 
 /* What is a witness to have?  Nothing that is defined, and of the extension's tables no rows. */
@@ -770,6 +809,7 @@ paxos_snapshot_add(px_slot slot)
 	foreach (lc, parts)
 		((PaxosSourcePart *) lfirst(lc))->table_id =
 			px_number_at(((PaxosSourcePart *) lfirst(lc))->table_id, slot);
+	IN_OWN_CONTEXT((void) mark_sources(parts));
 	paxos_extensions_number(objects, slot);
 	paxos_objects_load_schemas(objects, NIL);
 	make_loading_schemas(parts);
@@ -861,7 +901,8 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	paxos_objects_check_schemas(objects);
 
 	/* A type is another there, or needs the name of a table: the tables go first, and cannot be read meanwhile. */
-	early = paxos_objects_differ(objects) || paxos_extensions_need_room(objects);
+	IN_OWN_CONTEXT(early = mark_sources(parts));
+	early = early || paxos_objects_differ(objects) || paxos_extensions_need_room(objects);
 	if (early)
 	{
 		paxos_matviews_to_tables();

@@ -73,6 +73,7 @@
 #include "base/version.h"
 #include "ddl/bindings/snapshot_calls.h"
 #include "ddl/catalog/object.h"
+#include "ddl/catalog/row_type.h"
 #include "ddl/deparse/inheritance.h"
 #include "ddl/deparse/object.h"
 #include "ddl/deparse/table.h"
@@ -239,6 +240,23 @@ add_part(int64 table_id, Oid relid)
 	return part;
 }
 
+/* A table comes after those whose row types it uses. */
+static void
+order_parts(void)
+{
+	MemoryContext old = MemoryContextSwitchTo(TopTransactionContext);
+	List *relids = NIL;
+	List *ordered = NIL;
+	ListCell *lc;
+
+	foreach (lc, parts)
+		relids = lappend_oid(relids, ((Part *) lfirst(lc))->relid);
+	foreach (lc, paxos_row_type_order(relids))
+		ordered = lappend(ordered, list_nth(parts, lfirst_int(lc)));
+	parts = ordered;
+	MemoryContextSwitchTo(old);
+}
+
 /*
  * A migration can have the table for long, and go on to need another one.  So the others are released before they
  * hold up anybody for long, and before PostgreSQL would report a deadlock.
@@ -359,6 +377,7 @@ paxos_sql_snapshot_open(PG_FUNCTION_ARGS)
 		part = add_part(table_id, DatumGetObjectId(value_at(i, 2, &isnull)));
 		part->altered = altered;
 	}
+	order_parts();
 
 	PushActiveSnapshot(kept);
 	query_now("SELECT applied, digest, log_time_us, origins, requests, request_bytes,"
@@ -408,6 +427,7 @@ paxos_snapshot_open_tables(List *relids, bool definitions)
 	parts = NIL;
 	foreach (lc, relids)
 		(void) add_part(paxos_table_id(lfirst_oid(lc)), lfirst_oid(lc));
+	order_parts();
 }
 
 void

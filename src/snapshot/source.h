@@ -25,6 +25,7 @@ typedef struct PaxosSourcePart
 	List *grants;                     /* of char * */
 	List *afterwards;                 /* of char *: when all tables are in their places */
 	int loading;                      /* number of the schema it is loaded in */
+	bool is_source;                   /* a column of another table has its row type */
 	Oid relid;                        /* what was loaded */
 	struct PaxosSuspended *suspended; /* while it is loaded (ddl/apply/origin_only.c) */
 } PaxosSourcePart;

@@ -26,6 +26,7 @@
 #include "ddl/apply/statement.h"
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/object_name.h"
+#include "ddl/catalog/row_type.h"
 #include "replicated/window.h"
 #include "session/command_lock.h"
 #include "session/yield.h"
@@ -483,6 +484,8 @@ paxos_ddl_locks(const PaxosDdlOp *op)
 	for (int i = 0; i < op->n_tables; i++)
 		locks =
 			add_lock(locks, paxos_table_relid(op->table_ids[i]), mode_of_table(op, statements, i));
+	foreach (lc, paxos_row_types_needed(op, PX_OPEN_SLOT))
+		locks = add_lock(locks, lfirst_oid(lc), ShareUpdateExclusiveLock);
 	for (int i = 0; op->kind == PAXOS_DDL_CREATE_TABLE && op->altered == NULL && i < op->n_tables;
 		 i++)
 	{

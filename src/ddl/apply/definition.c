@@ -71,6 +71,7 @@
 #include "ddl/bindings/impostor.h"
 #include "ddl/catalog/cascade.h"
 #include "ddl/catalog/object_use.h"
+#include "ddl/catalog/row_type.h"
 #include "ddl/deparse/table.h"
 #include "extensions/catalog.h"
 #include "extensions/dependency.h"
@@ -663,6 +664,22 @@ check_altered(const PaxosDdlOp *op, LOCKMODE mode)
 	paxos_pending_make_way(op);
 }
 
+/* Returns the tables whose row types the command uses.  They count as altered (ddl/catalog/row_type.c). */
+static List *
+lock_row_types(const PaxosDdlOp *op, px_slot slot)
+{
+	List *sources = paxos_row_types_needed(op, slot);
+	ListCell *lc;
+
+	if (!paxos_row_types_unaltered(op, slot))
+		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+						errmsg("a table whose row type is used was altered concurrently"),
+						errhint("The statement might succeed if retried."), paxos_err_decided()));
+	foreach (lc, sources)
+		(void) paxos_lock_for_ddl(lfirst_oid(lc), ShareUpdateExclusiveLock);
+	return sources;
+}
+
 static void
 note_all_altered(const PaxosDdlOp *op, int64 altered)
 {
@@ -686,6 +703,7 @@ apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxo
 	List *statistics;
 	List *sequences;
 	List *code_users;
+	List *sources;
 
 	/* A session waits for locks as long as its user likes. */
 	if (!paxos_applying)
@@ -693,6 +711,7 @@ apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxo
 								 GUC_ACTION_SAVE, true, ERROR, false);
 	paxos_objects_check(op);
 	paxos_roles_check(op);
+	sources = lock_row_types(op, at_slot);
 	paxos_target_schemas_lock(op);
 	code_users = paxos_code_before_command(op);
 	paxos_drop_events_before(events);
@@ -799,6 +818,7 @@ apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxo
 			paxos_conversion_apply(op, at_slot, r, origin);
 			break;
 	}
+	note_partners_altered(sources, PaxosTableId(at_slot, index));
 	if (op->kind != PAXOS_DDL_RAISE)
 		paxos_extension_dependencies_remove();
 	paxos_code_after_command(op, code_users);

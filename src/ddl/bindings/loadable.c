@@ -58,6 +58,7 @@
 #include "ddl/catalog/cascade.h"
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
+#include "ddl/catalog/row_type.h"
 #include "ddl/catalog/stored_tree.h"
 #include "ddl/deparse/object.h"
 #include "ddl/deparse/printable.h"
@@ -77,7 +78,7 @@ typedef enum Reach
 	REACH_GENERATED, /* aggregates; generated columns, also through operators and default arguments */
 	REACH_CALLERS,   /* those, and all that use a root directly */
 	REACH_VALUES,    /* all, except through tables and views */
-	REACH_ROWS, /* all, except through tables, whose columns cannot have row types of relations */
+	REACH_ROWS,      /* all, except through tables; those with columns of the row type are roots */
 	REACH_ALL
 } Reach;
 
@@ -720,7 +721,8 @@ change_of_rows(Oid relid)
 	PaxosChange change = {.object = {RelationRelationId, relid, 0}, .reach = REACH_ROWS};
 	ListCell *lc;
 
-	foreach (lc, find_all_inheritors(relid, NoLock, NULL))
+	foreach (lc, list_concat_unique_oid(find_all_inheritors(relid, NoLock, NULL),
+										paxos_row_type_users(relid)))
 		change.roots = paxos_append_address(change.roots, RelationRelationId, lfirst_oid(lc));
 	return change;
 }

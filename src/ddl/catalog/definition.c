@@ -16,7 +16,9 @@
 #include "ddl/catalog/definition.h"
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
+#include "ddl/catalog/row_type.h"
 #include "extensions/catalog.h"
+#include "tables/table.h"
 
 uint32
 paxos_definition_of(Relation rel, Relation pk)
@@ -41,10 +43,14 @@ paxos_definition_of(Relation rel, Relation pk)
 		else
 		{
 			ObjectAddress type;
+			PaxosPlace place;
 			int64 id;
 
 			ObjectAddressSet(type, TypeRelationId, att->atttypid);
-			if (paxos_object_place(&type, &id) == PAXOS_PLACE_OBJECT)
+			place = paxos_object_place(&type, &id);
+			if (place == PAXOS_PLACE_OBJECT ||
+				(place == PAXOS_PLACE_TABLE &&
+				 paxos_row_type_trouble(paxos_table_relid(id)) == NULL))
 			{
 				/* it, its array type, its multirange ... */
 				digest = paxos_digest_fold(digest, (uint64) id);

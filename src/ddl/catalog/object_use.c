@@ -55,6 +55,7 @@
 #include "ddl/catalog/cascade.h"
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
+#include "ddl/catalog/row_type.h"
 #include "extensions/catalog.h"
 #include "sequences/owned_catalog.h"
 #include "tables/restriction.h"
@@ -421,6 +422,16 @@ add_id(List *ids, int64 id)
 	return lappend(ids, copy);
 }
 
+static List *
+add_with_users(List *ids, int64 table_id)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_row_type_users(paxos_table_relid(table_id)))
+		ids = add_id(ids, paxos_table_id(lfirst_oid(lc)));
+	return add_id(ids, table_id);
+}
+
 /* Tables with columns of it, of domains over it, of composites with it ... */
 List *
 paxos_object_tables(const ObjectAddress *type)
@@ -443,7 +454,7 @@ paxos_object_tables(const ObjectAddress *type)
 			PaxosPlace place = paxos_object_place(&((PaxosUse *) lfirst(lc))->user, &id);
 
 			if (place == PAXOS_PLACE_TABLE)
-				ids = add_id(ids, id);
+				ids = add_with_users(ids, id);
 			else if (place == PAXOS_PLACE_OBJECT && paxos_object_of_id(id, &object, &altered) &&
 					 object.classId == TypeRelationId)
 				types = list_append_unique_oid(types, object.objectId);
@@ -947,6 +958,8 @@ type_trouble(Oid type, List **seen)
 	ObjectAddressSet(address, TypeRelationId, type);
 	if (OidIsValid(paxos_extension_of(TypeRelationId, type)))
 		return get_typtype(type) == TYPTYPE_PSEUDO ? "it is a pseudo-type" : NULL;
+	if (paxos_object_place(&address, &id) == PAXOS_PLACE_TABLE)
+		return "it contains the row type of a table";
 	if (paxos_object_place(&address, &id) != PAXOS_PLACE_OBJECT)
 		return "it is not built in, and was not created with paxos.ddl = 'all'";
 	if (OidIsValid(element))

@@ -68,6 +68,7 @@
 #include "ddl/catalog/matview.h"
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
+#include "ddl/catalog/row_type.h"
 #include "ddl/catalog/stored_tree.h"
 #include "ddl/deparse/object.h"
 #include "ddl/deparse/query.h"
@@ -189,6 +190,8 @@ paxos_ddl_check_type(const char *column, Oid type)
 {
 	const char *why = type == REGCONFIGOID ? NULL : paxos_object_type_trouble(type);
 
+	if (why != NULL && OidIsValid(paxos_row_type_source(type)))
+		why = paxos_row_type_trouble(paxos_row_type_source(type));
 	if (why != NULL)
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("column \"%s\" of type %s is not supported for a consensus table",

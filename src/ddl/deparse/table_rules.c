@@ -45,6 +45,7 @@
 #include "ddl/catalog/cascade.h"
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
+#include "ddl/catalog/row_type.h"
 #include "ddl/catalog/stored_tree.h"
 #include "ddl/deparse/suspect.h"
 #include "ddl/deparse/table.h"
@@ -443,13 +444,27 @@ may_stay(const FormData_pg_depend *d)
 			OidIsValid(paxos_consensus_owner(d->refobjid)));
 }
 
+/* Is it the row type of a table that a column has, or a field of that?  A snapshot creates such a table earlier. */
+static bool
+is_of_source(const FormData_pg_depend *d, Oid relid)
+{
+	Oid source = d->refclassid == TypeRelationId ? paxos_row_type_source(d->refobjid)
+				 : d->refclassid == RelationRelationId && d->refobjsubid != 0 &&
+						 d->deptype == DEPENDENCY_NORMAL
+					 ? d->refobjid
+					 : InvalidOid;
+
+	return OidIsValid(source) && list_member_oid(paxos_row_type_sources(relid), source) &&
+		   paxos_row_type_trouble(source) == NULL;
+}
+
 static void
 check_dependency(PaxosDdlOp *op, const FormData_pg_depend *d, Oid relid, const List *parts)
 {
 	/* What initdb makes is everywhere, such as text search in English. */
 	if (paxos_ddl_need_collation(op, d->refclassid, d->refobjid) ||
 		d->refobjid < FirstNormalObjectId || d->refclassid == AccessMethodRelationId ||
-		is_inheritance(d) || (may_stay(d) && paxos_table_id(relid) != 0))
+		is_inheritance(d) || is_of_source(d, relid) || (may_stay(d) && paxos_table_id(relid) != 0))
 		return;
 	if (paxos_has_address(parts, d->refclassid, d->refobjid))
 		check_reference(d, "its own table");
@@ -532,6 +547,7 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, const List *suspects)
 			refuse_whole_row(part, "a partition key");
 	}
 	paxos_ddl_check_column_names(relid);
+	paxos_row_types_need(op, relid);
 	need_collations_within(op, get_rel_type_id(relid));
 	paxos_origin_only_check_domains(relid);
 	check_column_types(relid);

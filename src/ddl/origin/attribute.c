@@ -11,6 +11,8 @@
  * Renaming an attribute or an enum label changes only the text of a value.  An expression that is immutable for PostgreSQL
  * can use that text nevertheless, as xmlelement() and hstore() do.  The same rules then apply to it.
  *
+ * All this also holds for the columns of a table, if another table has a column of its row type.
+ *
  * Nor is a new constraint of a domain checked for the expressions that convert to the domain.  In an index, such an
  * expression could then fail on other nodes alone, because the origin does not evaluate it for a HOT update.  So that
  * index is rebuilt, too.
@@ -25,6 +27,7 @@
 #include "catalog/pg_attrdef.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
+#include "catalog/pg_inherits.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
@@ -34,9 +37,11 @@
 #include "utils/rel.h"
 #include "utils/typcache.h"
 
+#include "ddl/bindings/loadable.h"
 #include "ddl/bindings/reparse.h"
 #include "ddl/catalog/cascade.h"
 #include "ddl/catalog/object_use.h"
+#include "ddl/catalog/row_type.h"
 #include "ddl/catalog/stored_tree.h"
 #include "ddl/deparse/table.h"
 #include "ddl/origin/attribute.h"
@@ -355,6 +360,37 @@ paxos_names_check_table(Oid relid, Oid type)
 	check_domains_for_names(&change, types);
 	table_close(rel, NoLock);
 	return outdated;
+}
+
+/* ---- row types of tables ---- */
+
+List *
+paxos_columns_check_users(Oid table, const Node *stmt, List **outdated)
+{
+	bool renames = IsA(stmt, RenameStmt);
+	List *users = NIL;
+	ListCell *lt;
+	ListCell *lu;
+
+	if (!paxos_changes_columns(stmt) ||
+		(renames && ((const RenameStmt *) stmt)->renameType != OBJECT_COLUMN))
+		return NIL;
+	foreach (lt, find_all_inheritors(table, NoLock, NULL))
+	{
+		Oid type = get_rel_type_id(lfirst_oid(lt));
+
+		foreach (lu, paxos_row_type_users(lfirst_oid(lt)))
+		{
+			Oid user = lfirst_oid(lu);
+
+			*outdated = list_concat_unique_oid(
+				*outdated,
+				renames ? paxos_names_check_table(user, type)
+						: paxos_attributes_check_table(user, type, (const AlterTableStmt *) stmt));
+			users = list_append_unique_oid(users, user);
+		}
+	}
+	return users;
 }
 
 /* ---- domains ---- */

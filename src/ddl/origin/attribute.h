@@ -19,6 +19,12 @@ extern List *paxos_attributes_check_table(Oid relid, Oid type, const AlterTableS
 /* The same after an attribute or an enum label has been renamed. */
 extern List *paxos_names_check_table(Oid relid, Oid type);
 
+/*
+ * The same after any statement about a table, for the tables that hold values of its row type.  Returns their OIDs if the
+ * statement changes those values, and adds their indexes that have to be rebuilt to '*outdated'.
+ */
+extern List *paxos_columns_check_users(Oid table, const Node *stmt, List **outdated);
+
 /* The OIDs of the table's indexes that have to be rebuilt if the domain gets a new constraint. */
 extern List *paxos_domain_outdated_indexes(Oid relid, Oid domain);
 

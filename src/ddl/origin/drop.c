@@ -204,6 +204,22 @@ send_tables(const PaxosEffect *effect, const List *tables, DropBehavior behavior
 	return paxos_effect_is_current(effect) && paxos_ddl_submit(&op);
 }
 
+/* A column that has the row type of a dropped table is dropped by a statement of its own (ddl/origin/cascade.c). */
+static bool
+drops_column(const PaxosEffect *effect)
+{
+	ListCell *lc;
+
+	foreach (lc, effect->dropped)
+	{
+		const PaxosDropped *dropped = lfirst(lc);
+
+		if (dropped->place == PAXOS_PLACE_TABLE && dropped->object.objectSubId != 0)
+			return true;
+	}
+	return false;
+}
+
 static bool
 drop_tables(PaxosUtility *u, void *arg)
 {
@@ -215,6 +231,8 @@ drop_tables(PaxosUtility *u, void *arg)
 	effect = paxos_drop_try(u, paxos_drop_tables_to_lock(stmt));
 	if (effect == NULL)
 		return false;
+	if (stmt->behavior == DROP_CASCADE && drops_column(effect))
+		return paxos_drop_replicated(u, effect, NIL);
 	tables = paxos_drop_named(effect, stmt);
 	return tables == NIL || send_tables(effect, tables, stmt->behavior);
 }

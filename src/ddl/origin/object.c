@@ -61,6 +61,7 @@
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/object_name.h"
 #include "ddl/catalog/object_use.h"
+#include "ddl/catalog/row_type.h"
 #include "ddl/deparse/catalog.h"
 #include "ddl/deparse/object.h"
 #include "ddl/deparse/query.h"
@@ -140,10 +141,11 @@ check_loadable(PaxosDdlOp *op, const ObjectAddress *object, bool has_new_text)
 
 /* Other nodes store its rows as those of a table. */
 static void
-check_matview(Oid relid)
+check_matview(PaxosDdlOp *op, Oid relid)
 {
 	if (get_attname(relid, 1, true) == NULL)
 		paxos_ddl_not_supported("a materialized view without columns", NULL);
+	paxos_row_types_need(op, relid);
 	paxos_origin_only_check_domains(relid);
 	paxos_portable_check_table(relid, NIL);
 }
@@ -220,7 +222,7 @@ write_new(PaxosDdlOp *op, const ObjectAddress *object, Oid nsp)
 	paxos_object_needs_new(op, object);
 	check_loadable(op, object, true);
 	if (object->classId == RelationRelationId && paxos_is_matview(object->objectId))
-		check_matview(object->objectId);
+		check_matview(op, object->objectId);
 }
 
 bool

@@ -27,6 +27,7 @@
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/catalog/schema_names.h"
+#include "ddl/origin/attribute.h"
 #include "ddl/origin/members.h"
 #include "ddl/origin/partition_tree.h"
 #include "ddl/origin/retry.h"
@@ -34,6 +35,7 @@
 #include "ddl/origin/transaction.h"
 #include "ddl/trial/scratch_storage.h"
 #include "ddl/trial/trial.h"
+#include "gate/origin.h"
 #include "indexes/library.h"
 #include "indexes/partitioned.h"
 #include "indexes/pending.h"
@@ -139,7 +141,10 @@ paxos_alter_try(PaxosAlter *s, LOCKMODE mode, bool below, PaxosAlterTrial trial,
 			 (mode >= ShareLock && get_rel_relkind(s->table) == RELKIND_PARTITIONED_TABLE)))
 			paxos_pending_leave_table(s->table);
 		if (tried)
+		{
 			trial(s, &copy, arg);
+			s->users = paxos_columns_check_users(s->table, s->u->pstmt->utilityStmt, &s->outdated);
+		}
 	}
 	PAXOS_END_TRIAL();
 	unlock_sequences(s->effect);
@@ -176,7 +181,12 @@ paxos_alter_send(PaxosAlter *s, CommandTag tag)
 {
 	int64 bytes = 0;
 	const char *large = NULL;
+	ListCell *lc;
 
+	foreach (lc, s->users)
+		paxos_tree_add(&s->op, lfirst_oid(lc), false);
+	if (s->outdated != NIL)
+		paxos_ddl_continue_as_transaction();
 	paxos_utility_try_events(s->u);
 	if (OidIsValid(s->reads_rows_of))
 	{
@@ -192,7 +202,11 @@ paxos_alter_send(PaxosAlter *s, CommandTag tag)
 	s->op.sql = s->sql.data;
 	if (bytes >= PAXOS_LARGE_BYTES)
 		paxos_ddl_notice_large(large, bytes);
-	return paxos_ddl_submit(&s->op);
+	if (!paxos_ddl_submit(&s->op))
+		return false;
+	foreach (lc, s->outdated)
+		paxos_ddl_rebuild_index(lfirst_oid(lc));
+	return true;
 }
 
 void

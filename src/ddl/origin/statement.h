@@ -43,6 +43,8 @@ typedef struct PaxosAlter
 	List *were_valid; /* names of constraints, as String *, that VALIDATE CONSTRAINT finds so */
 	List *
 		validated; /* names of constraints that the origin has to validate (ddl/origin/rewrite.c) */
+	List *users;   /* the tables whose values it changes (ddl/catalog/row_type.c) */
+	List *outdated; /* and their indexes that have to be rebuilt */
 } PaxosAlter;
 
 /*

@@ -60,6 +60,7 @@
 #include "ddl/bindings/resolution.h"
 #include "ddl/catalog/name_parts.h"
 #include "ddl/catalog/object.h"
+#include "ddl/catalog/row_type.h"
 #include "ddl/origin/heavy.h"
 #include "ddl/origin/transaction.h"
 #include "ddl/trial/trial.h"
@@ -152,7 +153,7 @@ lock_objects(const PaxosDdlOp *op)
 			paxos_table_altered(op->table_ids[i]) != op->altered[i])
 			return false;
 	}
-	return paxos_fkey_parents_unaltered(op);
+	return paxos_fkey_parents_unaltered(op) && paxos_row_types_unaltered(op, PX_OPEN_SLOT);
 }
 
 /* A copy in the current memory context. */
