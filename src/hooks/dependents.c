@@ -259,7 +259,8 @@ table_held_by(const FormData_pg_depend *d)
 	if (paxos_is_temporary_function(d->refclassid, d->refobjid))
 		return table_used_by(d->refobjid);
 	if ((is_query_of_temporary_view(d) && (d->refobjid == table || whole)) ||
-		is_temporary_use_of_sequence(d))
+		is_temporary_use_of_sequence(d) ||
+		paxos_is_temporary_column(&(ObjectAddress){d->classid, d->objid, d->objsubid}))
 		return InvalidOid;
 	if (!OidIsValid(table) || !whole)
 		return table;

@@ -8,6 +8,7 @@
  *
  * A view may depend on the table, its columns and the sequences that they own, and a default of a temporary table on these
  * sequences (hooks/dependents.c).  A temporary function gives way if it uses the row type and has parsed expressions.
+ * A temporary table loses a column that has the row type, if the table is dropped or has to be rewritten.
  *
  * No state.
  */
@@ -88,6 +89,14 @@ temporary_table_of(const ObjectAddress *object)
 }
 
 bool
+paxos_is_temporary_column(const ObjectAddress *user)
+{
+	return user->classId == RelationRelationId && user->objectSubId != 0 &&
+		   get_rel_relkind(user->objectId) == RELKIND_RELATION &&
+		   paxos_is_temporary_relation(user->objectId);
+}
+
+bool
 paxos_temporary_gives_way(const ObjectAddress *user)
 {
 	ObjectAddress view = paxos_cascade_whole(user);
@@ -111,6 +120,8 @@ drop_dependents(ObjectAddress used, bool functions)
 			OidIsValid(temporary_table_of(user)) ||
 			(functions && paxos_is_temporary_function(user->classId, user->objectId)))
 			users = paxos_append_address(users, user->classId, user->objectId);
+		else if (functions && paxos_is_temporary_column(user))
+			users = lappend(users, lfirst(lc));
 	}
 	drop_objects(users);
 }
@@ -153,11 +164,17 @@ computes_values(const AlterTableCmd *cmd)
 {
 	const ColumnDef *column = (const ColumnDef *) cmd->def;
 	Oid type;
+	ListCell *lc;
 
 	if (cmd->subtype != AT_AddColumn)
 		return PaxosRebuildsColumn(cmd);
-	if (column->constraints != NIL)
-		return true;
+	foreach (lc, column->constraints)
+	{
+		ConstrType kind = lfirst_node(Constraint, lc)->contype;
+
+		if (kind == CONSTR_DEFAULT || kind == CONSTR_GENERATED || kind == CONSTR_IDENTITY)
+			return true;
+	}
 	type = LookupTypeNameOid(NULL, column->typeName, true);
 	return !OidIsValid(type) || get_typtype(type) == TYPTYPE_DOMAIN;
 }
@@ -195,6 +212,8 @@ drop_users_of_row_type(const AlterTableStmt *stmt, Oid table)
 		else if (paxos_is_temporary_function(user->classId, user->objectId) &&
 				 paxos_needs_parsing(user))
 			users = paxos_append_address(users, user->classId, user->objectId);
+		else if (paxos_is_temporary_column(user))
+			users = lappend(users, &((PaxosUse *) lfirst(lc))->user);
 	}
 	drop_objects(users);
 }

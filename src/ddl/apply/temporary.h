@@ -11,10 +11,13 @@
 /* Is it the query of a temporary view, or a default of a temporary table? */
 extern bool paxos_temporary_gives_way(const ObjectAddress *user);
 
-/* Drop those that depend on this object or column, which is about to be dropped. */
+/* Is it a column of a temporary table?  That may have the row type of a consensus table. */
+extern bool paxos_is_temporary_column(const ObjectAddress *user);
+
+/* Drop the views and defaults that depend on this object or column, which is about to be dropped. */
 extern void paxos_drop_temporary_views(const ObjectAddress *used);
 
-/* The same for a table that is about to be dropped, and the temporary functions that use its row type. */
+/* The same for a table that is about to be dropped, and the temporary functions and columns that use its row type. */
 extern void paxos_drop_temporary_users(Oid table);
 
 /* Only those in the way of the statement, also in the table's children; and such temporary functions. */
