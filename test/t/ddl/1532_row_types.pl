@@ -89,28 +89,31 @@ everywhere('SELECT entries[1].old, prices FROM archive, groups', '(1,100,)|{"(1,
 my $LOCAL = 'SET paxos.table_locks = local; SET paxos.row_locks = local;';
 $n1->sql('CREATE TABLE s (n int); CREATE TABLE u (id int PRIMARY KEY, s s); CREATE TABLE outer_user (id int PRIMARY KEY, u u)');
 
-# Runs the second statement on a node that has not applied the first.  Returns its result.
+# Sends the second statement when the first is in the log, but neither origin has applied it.  Returns its result.
 sub overtaken
 {
-	my ($first, $second) = @_;
+	my @statements = @_;
 	$c->await_equal;
-	my $session = $n2->session;
-	$session->query("$LOCAL SET paxos.read_consistency = local; SELECT FROM u, outer_user");
-	$n2->held_back(sub {
-		$n1->sql("$LOCAL $_") for @$first;
-		my $slot = $n1->sql('SELECT applied FROM paxos.status');
-		$session->ask($second);
-		$n1->await_commands($slot);
-	});
-	my $answer = $session->answer;
-	$session->close;
-	return $answer;
+	my @sessions = map { $_->session } $n1, $n2;
+	$_->query("$LOCAL SET paxos.read_consistency = local; SELECT FROM u, outer_user") for @sessions;
+	my $slot = $n3->sql('SELECT applied FROM paxos.status');
+	my $send = sub {
+		for my $i (0, 1)
+		{
+			$sessions[$i]->ask($statements[$i]);
+			$n3->await_commands($slot, $i + 1);
+		}
+	};
+	$n1->held_back(sub { $n2->held_back($send) });
+	my @answers = map { $_->answer } @sessions;
+	$_->close for @sessions;
+	return $answers[0] eq '' ? $answers[1] : 'the first has failed';
 }
 
-like(overtaken(['ALTER TABLE s ADD m int'], q{BEGIN; INSERT INTO outer_user VALUES (1, '(1,"(1)")'); COMMIT}), qr/40001/, 'a write with the former fields fails');
-like(overtaken(['ALTER TABLE s ADD r int REFERENCES archive'], q{BEGIN; INSERT INTO u VALUES (1, '(1,2)'); COMMIT}), qr/40001/, 'also if the new one has a foreign key');
-like(overtaken(['ALTER TABLE s RENAME TO t'], 'CREATE TABLE late (s s)'), qr/42704/, 'a new user finds that its source has been renamed');
-like(overtaken(['CREATE TABLE strict (t t CHECK (t IS NOT NULL))'], 'ALTER TABLE t ADD k int'), qr/as a whole/, 'a change of the source finds a new user');
+like(overtaken('ALTER TABLE s ADD m int', q{BEGIN; INSERT INTO outer_user VALUES (1, '(1,"(1)")'); COMMIT}), qr/40001/, 'a write with the former fields fails');
+like(overtaken('ALTER TABLE s ADD r int REFERENCES archive', q{BEGIN; INSERT INTO u VALUES (1, '(1,2)'); COMMIT}), qr/40001/, 'also if the new one has a foreign key');
+like(overtaken('ALTER TABLE s RENAME TO t', 'CREATE TABLE late (s s)'), qr/42704/, 'a new user finds that its source has been renamed');
+like(overtaken('CREATE TABLE strict (t t CHECK (t IS NOT NULL))', 'ALTER TABLE t ADD k int'), qr/as a whole/, 'a change of the source finds a new user');
 
 # ---- temporary tables, and CASCADE ----
 
