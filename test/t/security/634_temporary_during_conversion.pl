@@ -23,7 +23,7 @@ my $harmless = $n->session(user => 'guest');
 is($harmless->query('BEGIN; CREATE TEMP TABLE own (id int PRIMARY KEY CHECK (id > 0)); CREATE TEMP VIEW reads AS TABLE t'), '', 'other temporary objects');
 
 my $conversion;
-for my $ddl ('(r t)', '(); CREATE CONSTRAINT TRIGGER k AFTER INSERT ON early FROM t FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger()')
+for my $ddl ('(r t CHECK ((r).id > 0))', '(); CREATE CONSTRAINT TRIGGER k AFTER INSERT ON early FROM t FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger()')
 {
 	$guest->query("BEGIN; CREATE TEMP TABLE early $ddl");
 	$conversion = start_conversion();
@@ -32,7 +32,7 @@ for my $ddl ('(r t)', '(); CREATE CONSTRAINT TRIGGER k AFTER INSERT ON early FRO
 	$guest->query('DROP TABLE early');
 }
 
-for my $ddl ('CREATE TEMP TABLE late (r t[])', q{CREATE TEMP TABLE late (i int DEFAULT nextval('t_id_seq'))})
+for my $ddl ('CREATE TEMP TABLE late (r t[] CHECK ((r[1]).id > 0))', q{CREATE TEMP TABLE late (i int DEFAULT nextval('t_id_seq'))})
 {
 	$guest->query('BEGIN; INSERT INTO t VALUES (0)');
 	$conversion = start_conversion();
