@@ -31,6 +31,7 @@
 #include "ddl/catalog/cascade.h"
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
+#include "ddl/catalog/row_type.h"
 #include "session/yield.h"
 #include "tables/table.h"
 
@@ -212,7 +213,9 @@ drop_users_of_row_type(const AlterTableStmt *stmt, Oid table)
 		else if (paxos_is_temporary_function(user->classId, user->objectId) &&
 				 paxos_needs_parsing(user))
 			users = paxos_append_address(users, user->classId, user->objectId);
-		else if (paxos_is_temporary_column(user))
+		else if (paxos_is_temporary_column(user) &&
+				 paxos_table_id(paxos_row_type_source(((PaxosUse *) lfirst(lc))->used.objectId)) !=
+					 0)
 			users = lappend(users, &((PaxosUse *) lfirst(lc))->user);
 	}
 	drop_objects(users);
