@@ -154,7 +154,7 @@ needs_other_form(const Entry *e, Oid *types)
 static Datum *
 begin_entry(Entry *e)
 {
-	Oid types[INDEX_MAX_KEYS];
+	Oid types[INDEX_MAX_KEYS] = {InvalidOid};
 	int n = IndexRelationGetNumberOfAttributes(e->index);
 	MemoryContext caller;
 
