@@ -62,6 +62,7 @@
 #include "ddl/catalog/matview.h"
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
+#include "ddl/catalog/row_type.h"
 #include "ddl/deparse/object.h"
 #include "ddl/deparse/query.h"
 #include "ddl/deparse/table.h"
@@ -71,6 +72,7 @@
 #include "gate/index_code.h"
 #include "gate/index_code_check.h"
 #include "gate/overload_trust.h"
+#include "indexes/entry.h"
 #include "replicated/database.h"
 #include "sequences/owned_catalog.h"
 #include "snapshot/object_order.h"
@@ -447,15 +449,16 @@ compare_values(Search *search, const List *session_settings)
 static List *
 list_tables(const List *objects)
 {
+	List *relids = paxos_tables_among(objects);
 	List *tables = NIL;
 	ListCell *lc;
 
-	foreach (lc, paxos_tables_among(objects))
+	foreach (lc, paxos_row_type_order(relids))
 	{
 		Table *table = palloc0(sizeof(Table));
 		ObjectAddress address;
 
-		table->relid = lfirst_oid(lc);
+		table->relid = list_nth_oid(relids, lfirst_int(lc));
 		ObjectAddressSet(address, RelationRelationId, table->relid);
 		table->description = getObjectDescription(&address, false);
 		if (paxos_is_consensus_table(table->relid))
@@ -727,11 +730,22 @@ check_original(void *table)
 }
 
 static void
+check_index_entries(void *table)
+{
+	paxos_index_entry_check_table(((Table *) table)->relid);
+}
+
+static void
 check_tables(Search *search, List *tables, void (*report)(void))
 {
 	bool any_failed = false;
 	ListCell *lc;
 
+	foreach (lc, tables)
+	{
+		search->object = ((Table *) lfirst(lc))->description;
+		(void) passes(search, check_index_entries, lfirst(lc));
+	}
 	foreach (lc, tables)
 		move_table_away(((Table *) lfirst(lc))->relid);
 	foreach (lc, tables)
