@@ -37,6 +37,7 @@
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "base/subtransaction.h"
+#include "replicated/closed.h"
 #include "replicated/database.h"
 #include "roles/delegate.h"
 #include "roles/origin.h"
@@ -96,8 +97,8 @@ current_transaction(void)
 
 /* ---- the replicated databases ---- */
 
-static bool
-may_be_member(int cluster)
+static PaxosMembership
+membership_in(int cluster)
 {
 	LWLock *lock = paxos_lock_of(cluster, PAXOS_LWLOCK_IDENTITY);
 	PaxosMembership membership;
@@ -105,6 +106,14 @@ may_be_member(int cluster)
 	LWLockAcquire(lock, LW_SHARED);
 	membership = paxos_shared_of(cluster)->membership;
 	LWLockRelease(lock);
+	return membership;
+}
+
+static bool
+may_be_member(int cluster)
+{
+	PaxosMembership membership = membership_in(cluster);
+
 	return membership == PAXOS_NO_DATABASE || membership == PAXOS_JOINING ||
 		   membership == PAXOS_MEMBER || membership == PAXOS_FENCED;
 }
@@ -478,6 +487,40 @@ concerns_server(Node *stmt)
 		   !XactReadOnly && !paxos_applying && !paxos_trying && !is_meant_for_this_node();
 }
 
+/* A new node becomes a member before its snapshot is loaded. */
+static bool
+awaits_data(int cluster)
+{
+	PaxosMembership membership = membership_in(cluster);
+
+	return pg_atomic_read_u64(paxos_mark_of(cluster)) == PAXOS_MARK_CLOSED &&
+		   (membership == PAXOS_JOINING || (membership == PAXOS_MEMBER && !paxos_witness));
+}
+
+/* Without the data, a database does not yet count as replicated.  But its snapshot would undo the statement. */
+static void
+refuse_while_joining(Node *stmt)
+{
+	if (IsA(stmt, DropOwnedStmt) || IsA(stmt, ReassignOwnedStmt))
+		return;
+	for (int cluster = 0; cluster < paxos_n_clusters; cluster++)
+	{
+		const char *name = paxos_cluster_database(cluster);
+		Oid database;
+
+		if (!awaits_data(cluster))
+			continue;
+		database = get_database_oid(name, true);
+		if (database != MyDatabaseId && paxos_is_role_statement(stmt, database))
+			ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
+							errmsg("cannot execute %s while this server is joining a cluster",
+								   CreateCommandName(stmt)),
+							errdetail("The roles of database \"%s\" have not arrived yet.", name),
+							errhint("Connect to another node.  " HINT_LOCAL), errhidestmt(true),
+							errhidecontext(true)));
+	}
+}
+
 /* The first replicated database that the statement concerns, or NULL. */
 static const Database *
 concerned_database(Node *stmt)
@@ -486,6 +529,7 @@ concerned_database(Node *stmt)
 
 	if (!concerns_server(stmt) || paxos_database_replicated())
 		return NULL;
+	refuse_while_joining(stmt);
 	foreach (lc, replicated_databases())
 	{
 		if (paxos_is_role_statement(stmt, ((const Database *) lfirst(lc))->oid))

@@ -104,6 +104,8 @@ is(reached($n3, 'user=recent'), 'next', 'a client whose role has not arrived tri
 is($n3->sql('SELECT can_write FROM paxos_health()', user => 'exporter'), 'f', 'a member of pg_monitor can watch');
 $n3->fails('SELECT lo_create(0)', '57P03', $REFUSED, 'but not write', user => 'exporter');
 is(reached($n3, 'user=web dbname=template1'), 'it', 'other databases are served');
+$n3->fails('ALTER ROLE web NOLOGIN', '57P03', qr/is joining/, 'but change no role, which the snapshot would undo', database => 'template1');
+$n3->sql('SET paxos.ddl = tables; CREATE ROLE of_this_server', database => 'template1');
 
 $n1->sql('ALTER DATABASE postgres SET work_mem = 5000');
 give_way($n3);
