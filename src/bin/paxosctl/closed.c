@@ -3,10 +3,11 @@
  *	  Keeping clients out of a replicated database whose data this server lacks.
  *
  * The library enforces the mark, and removes it when the data has arrived (replicated/closed.c).  "join" sets it earlier than
- * the library could.  Until the restart that loads the library, the database is read-only instead, so that
+ * the library could.  Until the restart that loads the library for this database, it is also read-only, so that
  * clients with a list of hosts skip it.
  */
 #include "closed.h"
+#include "configuration.h"
 #include "plan.h"
 #include "report.h"
 #include "server.h"
@@ -28,13 +29,22 @@ value_for_database(const char *name)
 		PARAMETERS(name));
 }
 
+/* In a database that paxos.database does not name, the library tells no client to try its next host. */
+static bool
+library_works_for(const char *database)
+{
+	const char *running = server_setting("paxos.database");
+
+	return equal(running, database) || equal(running, database_setting(database));
+}
+
 static void
 close_step(const void *database)
 {
 	const char *name = quote_name(database);
 
 	execute(server.conn, "ALTER DATABASE %s SET " CLOSED_SETTING " = on", name);
-	if (!library_is_loaded() && value_for_database(READ_ONLY_SETTING) == NULL)
+	if (!library_works_for(database) && value_for_database(READ_ONLY_SETTING) == NULL)
 		execute(server.conn, "ALTER DATABASE %s SET " READ_ONLY_SETTING " = " OUR_TRUE, name);
 }
 
@@ -44,7 +54,8 @@ plan_closing(const char *database)
 {
 	if (!library_is_loaded() || server_setting(CLOSED_SETTING) != NULL)
 		plan_add(close_step, database, "close database \"%s\" to clients until it has the data%s",
-				 database, library_is_loaded() ? "" : " (until the restart, make it read-only)");
+				 database,
+				 library_works_for(database) ? "" : " (until the restart, make it read-only)");
 }
 
 void

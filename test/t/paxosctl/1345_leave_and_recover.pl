@@ -10,10 +10,16 @@ ctl_ok($n1, [ 'init', @here, qw(--dbname app --replicate-database --restart) ], 
 $c->{database} = 'app';
 $n1->sql('CREATE TABLE t (id serial PRIMARY KEY); INSERT INTO t DEFAULT VALUES');
 ctl_fails($n1, ['leave'], 1, qr/No other voter.*--force/s, 'the only member does not drop the only copy');
-join_cluster($n2, invite($n1));
 
 sub is_skipped { my ($n) = @_; return try_psql($n, 'app', 'SELECT 1', PGTARGETSESSIONATTRS => 'read-write')->{err} =~ /read-only/ }
 my $token = invite($n1);
+$n2->conf("shared_preload_libraries = 'paxos_ext'");
+$n2->restart;
+ctl_fails($n2, [ 'join', @here ], 3, qr/close database "app".*restart/s, 'a join stops until paxos.database names the database', input => $token);
+ok(is_skipped($n2), 'clients skip it meanwhile');
+join_cluster($n2, $token);
+
+$token = invite($n1);
 ctl_fails($n3, [ 'join', @here ], 3, qr/close database "app".*restart/s, 'a join stops before the restart', input => $token);
 ok(is_skipped($n3), 'clients skip the new database without the library');
 $n3->restart;
