@@ -1346,8 +1346,9 @@ sub answer
 	my ($self, $seconds) = @_;
 	my $text;
 	PaxosCluster::poll('an answer in a session', sub {
+		my $has_ended = !$self->alive;    # first, or its last words could be missed
 		$text = substr(PaxosCluster::Node::slurp($self->{out}) . "\n", $self->{seen});
-		return $text =~ /^mark $self->{marks}$/m || !$self->alive;
+		return $text =~ /^mark $self->{marks}$/m || $has_ended;
 	}, $seconds);
 	$self->{seen} += length $text;
 	$text =~ s/^mark \d+\n//mg;
