@@ -489,17 +489,19 @@ concerns_server(Node *stmt)
 
 /* A new node becomes a member before its snapshot is loaded. */
 static bool
-awaits_data(int cluster)
+lacks_roles(int cluster)
 {
 	PaxosMembership membership = membership_in(cluster);
 
 	return pg_atomic_read_u64(paxos_mark_of(cluster)) == PAXOS_MARK_CLOSED &&
-		   (membership == PAXOS_JOINING || (membership == PAXOS_MEMBER && !paxos_witness));
+		   (membership == PAXOS_JOINING || membership == PAXOS_REMOVED ||
+			(membership == PAXOS_MEMBER && !paxos_witness));
 }
 
-/* Without the data, a database does not yet count as replicated.  But its snapshot would undo the statement. */
+/* Without the data, a database does not yet count as replicated.  But its snapshot would undo the statement.  And a
+ * removed node would keep it from the cluster. */
 static void
-refuse_while_joining(Node *stmt)
+refuse_outside_cluster(Node *stmt)
 {
 	if (IsA(stmt, DropOwnedStmt) || IsA(stmt, ReassignOwnedStmt))
 		return;
@@ -508,16 +510,19 @@ refuse_while_joining(Node *stmt)
 		const char *name = paxos_cluster_database(cluster);
 		Oid database;
 
-		if (!awaits_data(cluster))
+		if (!lacks_roles(cluster))
 			continue;
 		database = get_database_oid(name, true);
 		if (database != MyDatabaseId && paxos_is_role_statement(stmt, database))
-			ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
-							errmsg("cannot execute %s while this server is joining a cluster",
-								   CreateCommandName(stmt)),
-							errdetail("The roles of database \"%s\" have not arrived yet.", name),
-							errhint("Connect to another node.  " HINT_LOCAL), errhidestmt(true),
-							errhidecontext(true)));
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
+				 errmsg(
+					 "cannot execute %s while this server is joining a cluster, or has been removed from it",
+					 CreateCommandName(stmt)),
+				 errdetail("It would not reach the nodes of database \"%s\".", name),
+				 errhint("Connect to another node.  " HINT_LOCAL), errhidestmt(true),
+				 errhidecontext(true)));
 	}
 }
 
@@ -529,7 +534,7 @@ concerned_database(Node *stmt)
 
 	if (!concerns_server(stmt) || paxos_database_replicated())
 		return NULL;
-	refuse_while_joining(stmt);
+	refuse_outside_cluster(stmt);
 	foreach (lc, replicated_databases())
 	{
 		if (paxos_is_role_statement(stmt, ((const Database *) lfirst(lc))->oid))

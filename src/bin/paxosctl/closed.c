@@ -44,8 +44,17 @@ close_step(const void *database)
 	const char *name = quote_name(database);
 
 	execute(server.conn, "ALTER DATABASE %s SET " CLOSED_SETTING " = on", name);
-	if (!library_works_for(database) && value_for_database(READ_ONLY_SETTING) == NULL)
+	if (library_works_for(database))
+		return;
+	if (value_for_database(READ_ONLY_SETTING) == NULL)
 		execute(server.conn, "ALTER DATABASE %s SET " READ_ONLY_SETTING " = " OUR_TRUE, name);
+
+	/* That has no effect on sessions that are open. */
+	(void) query_value(
+		server.conn,
+		"SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity JOIN pg_roles r ON r.oid = usesysid"
+		" WHERE datname = $1 AND backend_type = 'client backend' AND NOT rolsuper",
+		PARAMETERS(database));
 }
 
 /* The server may still run the library of 1.3. */

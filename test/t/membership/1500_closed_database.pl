@@ -73,6 +73,7 @@ await_closed($n3);
 is_closed($n3, 'if the database becomes replicated during the join');
 remove($n3);
 $n1->finish_sql($call)->{ok} or die "the database is not replicated\n";
+$n3->fails('CREATE ROLE stray', '57P03', qr/has been removed/, 'a removed node changes no role from another database', database => 'template1');
 $n3->sql('SELECT paxos_leave_cluster()');
 is_closed($n3, 'after a join that was given up');
 
