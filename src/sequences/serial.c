@@ -35,6 +35,7 @@
 #include "sequences/owned_catalog.h"
 #include "sequences/serial.h"
 #include "tables/inheritance.h"
+#include "tables/not_null.h"
 #include "tables/table.h"
 
 /* ------------------------------------------------------------------
@@ -106,8 +107,10 @@ needed_by_clause(Oid table, const AlterTableCmd *cmd)
 		return needed_by_column(castNode(ColumnDef, cmd->def));
 	if (cmd->subtype == AT_ColumnDefault && !OidIsValid(paxos_sequence_made_default(table, cmd)))
 		(void) find_drawn(cmd->def, &sequences);
-	if (cmd->subtype == AT_DropNotNull || (cmd->subtype == AT_AlterColumnType &&
-										   !is_integer(castNode(ColumnDef, cmd->def)->typeName)))
+	if (paxos_column_losing_not_null(table, cmd) != NULL)
+		return list_make1_oid(
+			paxos_nearest_sequence(table, paxos_column_losing_not_null(table, cmd)));
+	if (cmd->subtype == AT_AlterColumnType && !is_integer(castNode(ColumnDef, cmd->def)->typeName))
 		return list_make1_oid(paxos_nearest_sequence(table, cmd->name));
 	return sequences;
 }

@@ -77,6 +77,7 @@
 #include "ddl/apply/inheritance.h"
 #include "ddl/apply/matview.h"
 #include "ddl/apply/names.h"
+#include "ddl/apply/not_null_older.h"
 #include "ddl/apply/origin_only.h"
 #include "ddl/apply/placeholder.h"
 #include "ddl/apply/statement.h"
@@ -281,6 +282,8 @@ load_table(PaxosSourcePart *part, PaxosSnapshotSequences *sequences)
 	MemoryContextSwitchTo(old);
 	paxos_source_copy_rows(part->relid, part, true);
 	paxos_origin_only_resume(part->suspended);
+	foreach (lc, paxos_not_null_is_unnamed(part->relid, part->definition) ? part->indexes : NIL)
+		paxos_not_null_make_way(part->relid, lfirst(lc));
 	foreach (lc, part->indexes)
 	{
 		Node *stmt = parse(lfirst(lc));
@@ -739,6 +742,30 @@ roles_of(const List *parts)
 	return NULL;
 }
 
+/* The tables whose NOT NULL constraints the source does not know.  Version 1.3 lacks only their names. */
+static List *
+without_not_nulls(const List *parts)
+{
+	List *relids = NIL;
+	ListCell *lp;
+	ListCell *lc;
+
+	foreach (lp, parts)
+	{
+		const PaxosSourcePart *part = lfirst(lp);
+
+		if (part->definition == NULL || !paxos_not_null_is_unnamed(part->relid, part->definition))
+			continue;
+		relids = lappend_oid(relids, part->relid);
+		foreach (lc, part->afterwards)
+		{
+			if (paxos_links_not_null(parse(lfirst(lc))))
+				return NIL;
+		}
+	}
+	return relids;
+}
+
 /*
  * What follows when all tables are in their places.  'schemas' is the number of loading schemas.  The domains among
  * 'suspended' get their constraints back once the partitions are attached: ALTER DOMAIN checks neither bounds nor the
@@ -748,6 +775,7 @@ static void
 finish_loading(List *parts, List *objects, List *suspended, PaxosSnapshotSequences *sequences,
 			   int schemas)
 {
+	List *older = without_not_nulls(parts);
 	List *hidden;
 	ListCell *lc;
 
@@ -769,6 +797,7 @@ finish_loading(List *parts, List *objects, List *suspended, PaxosSnapshotSequenc
 	paxos_trigger_functions_show(hidden);
 	foreach (lc, parts)
 		IN_OWN_CONTEXT(run_remaining(lfirst(lc), true, NIL));
+	IN_OWN_CONTEXT(paxos_not_null_derive(older));
 	/* Version 1.1 can have left a sequence behind the rows. */
 	foreach (lc, parts)
 	{

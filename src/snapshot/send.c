@@ -75,6 +75,7 @@
 #include "ddl/catalog/object.h"
 #include "ddl/catalog/row_type.h"
 #include "ddl/deparse/inheritance.h"
+#include "ddl/deparse/not_null.h"
 #include "ddl/deparse/object.h"
 #include "ddl/deparse/table.h"
 #include "extensions/snapshot.h"
@@ -638,7 +639,8 @@ static List *
 describe_links(Relation rel)
 {
 	ObjectAddress self = {RelationRelationId, RelationGetRelid(rel), 0};
-	List *statements = paxos_deparse_late_defaults(rel);
+	List *statements =
+		list_concat(paxos_deparse_late_defaults(rel), paxos_deparse_local_not_nulls(self.objectId));
 	char *link = rel->rd_rel->relkind == RELKIND_MATVIEW ? paxos_object_definition(&self)
 														 : paxos_deparse_inheritance(self.objectId);
 
@@ -677,7 +679,7 @@ describe_part(ReturnSetInfo *rsinfo, int number, const Batch *batch)
 		ObjectIdGetDatum(part->large_objects != NULL ? LargeObjectRelationId : part->relid));
 	if (made)
 	{
-		List *rest = batch->rest[i];
+		List *rest = list_concat(paxos_deparse_late_not_nulls(rel), batch->rest[i]);
 		List *afterwards = describe_keys_and_triggers(batch, i);
 
 		paxos_snapshot_postpone(&rest, &afterwards);

@@ -81,6 +81,7 @@
 #include "tables/constraint.h"
 #include "tables/foreign_key.h"
 #include "tables/inheritance.h"
+#include "tables/not_null.h"
 #include "tables/readable.h"
 #include "tables/table.h"
 
@@ -689,7 +690,7 @@ sqlstate_of(Node *node, Oid table)
 		AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
 		int one = 0;
 
-		switch (cmd->subtype)
+		switch (paxos_is_not_null_clause(table, cmd) ? AT_SetNotNull : cmd->subtype)
 		{
 			case AT_SetNotNull:
 				one = ERRCODE_NOT_NULL_VIOLATION;

@@ -12,8 +12,10 @@
 #include "postgres.h"
 
 #include "access/xact.h"
+#include "catalog/dependency.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_attrdef.h"
+#include "catalog/pg_constraint.h"
 #include "catalog/pg_type.h"
 #include "commands/defrem.h"
 #include "commands/sequence.h"
@@ -26,6 +28,8 @@
 
 #include "ddl/apply/create_table.h"
 #include "ddl/apply/statement.h"
+#include "ddl/deparse/not_null.h"
+#include "tables/not_null.h"
 
 /* A serial column cannot name its sequence, so it is created without one. */
 typedef struct LateSequence
@@ -161,6 +165,24 @@ add_sequence(const RangeVar *table, const LateSequence *late)
 	paxos_ddl_run_statement(paxos_ddl_parse_one(sql, T_AlterTableStmt), sql);
 }
 
+/* The columns stay NOT NULL. */
+static void
+remove_stand_ins(Oid relid)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_not_nulls(&(ObjectAddress){RelationRelationId, relid, 0}))
+	{
+		const PaxosNotNull *constraint = lfirst(lc);
+
+		if (strncmp(constraint->name, PAXOS_NOT_NULL_FLAG, strlen(PAXOS_NOT_NULL_FLAG)) != 0)
+			continue;
+		performDeletion(&(ObjectAddress){ConstraintRelationId, constraint->oid, 0}, DROP_RESTRICT,
+						PERFORM_DELETION_INTERNAL);
+		CommandCounterIncrement();
+	}
+}
+
 Oid
 paxos_create_table(CreateStmt *stmt, const char *sql)
 {
@@ -175,6 +197,7 @@ paxos_create_table(CreateStmt *stmt, const char *sql)
 		elog(ERROR, "table \"%s\" was not created", stmt->relation->relname);
 	foreach (lc, late)
 		add_sequence(stmt->relation, lfirst(lc));
+	remove_stand_ins(relid);
 	return relid;
 }
 

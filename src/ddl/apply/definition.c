@@ -62,6 +62,8 @@
 #include "ddl/apply/drop_events.h"
 #include "ddl/apply/foreign_key.h"
 #include "ddl/apply/names.h"
+#include "ddl/apply/not_null.h"
+#include "ddl/apply/not_null_older.h"
 #include "ddl/apply/object.h"
 #include "ddl/apply/statement.h"
 #include "ddl/apply/target_schema.h"
@@ -274,6 +276,8 @@ apply_create_table(const PaxosDdlOp *op, int64 table_id, const PaxosReplicated *
 		if (filled && paxos_version_of_statement() >= PAXOS_VERSION_1_2)
 			undo_default_privileges(relid);
 		paxos_ddl_drop_holes(paxos_schema_name(nsp), relid);
+		if (paxos_ddl_option(op, PAXOS_OPTION_POSTGRES) != NULL)
+			paxos_not_null_make_way(relid, op->sql);
 		if (stmt->partspec == NULL)
 			paxos_backstop_create(relid);
 	}
@@ -662,6 +666,7 @@ check_altered(const PaxosDdlOp *op, LOCKMODE mode)
 					 errhint("The statement might succeed if retried."), paxos_err_decided()));
 	}
 	paxos_pending_make_way(op);
+	paxos_not_null_before(op);
 }
 
 /* Returns the tables whose row types the command uses.  They count as altered (ddl/catalog/row_type.c). */
@@ -819,6 +824,7 @@ apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxo
 			break;
 	}
 	note_partners_altered(sources, PaxosTableId(at_slot, index));
+	paxos_not_null_after(op, PaxosTableId(at_slot, index));
 	if (op->kind != PAXOS_DDL_RAISE)
 		paxos_extension_dependencies_remove();
 	paxos_code_after_command(op, code_users);

@@ -50,6 +50,19 @@ paxos_links_parents(const Node *stmt)
 			   0;
 }
 
+bool
+paxos_links_not_null(const Node *stmt)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_links_parents(stmt) ? options_of(stmt) : NIL)
+	{
+		if (strcmp(lfirst_node(DefElem, lc)->defnamespace, "not_null") == 0)
+			return true;
+	}
+	return false;
+}
+
 static HeapTuple
 find_constraint(Oid relid, const DefElem *option)
 {

@@ -11,4 +11,7 @@
 extern bool paxos_links_parents(const Node *stmt);
 extern void paxos_link_parents(const AlterTableStmt *stmt);
 
+/* Is it such a statement, and says that a NOT NULL constraint is inherited? */
+extern bool paxos_links_not_null(const Node *stmt);
+
 #endif /* PAXOS_DDL_APPLY_INHERITANCE_H */

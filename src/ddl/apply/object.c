@@ -64,6 +64,7 @@
 #include "convert/access_method.h"
 #include "ddl/apply/adoption.h"
 #include "ddl/apply/names.h"
+#include "ddl/apply/not_null.h"
 #include "ddl/apply/object.h"
 #include "ddl/apply/origin_only.h"
 #include "ddl/apply/placeholder.h"
@@ -473,12 +474,21 @@ paxos_objects_check(const PaxosDdlOp *op)
 		retry();
 }
 
+/* Before version 6, ADD CONSTRAINT ... NOT NULL counts as a check. */
+static bool
+rejects_nulls(const AlterDomainStmt *stmt)
+{
+	return stmt->subtype == 'O' ||
+		   (stmt->subtype == 'C' && castNode(Constraint, stmt->def)->contype == CONSTR_NOTNULL &&
+			paxos_version_of_statement() >= PAXOS_VERSION_1_4);
+}
+
 /* The one SQLSTATE that every node answers, whichever row it meets first. */
 static void
 refuse_rows(Node *stmt, ErrorData *error)
 {
-	int state = ((AlterDomainStmt *) stmt)->subtype == 'O' ? ERRCODE_NOT_NULL_VIOLATION
-														   : ERRCODE_CHECK_VIOLATION;
+	int state = rejects_nulls((AlterDomainStmt *) stmt) ? ERRCODE_NOT_NULL_VIOLATION
+														: ERRCODE_CHECK_VIOLATION;
 
 	if (error->sqlerrcode == state)
 	{
@@ -1269,6 +1279,7 @@ try_once(const PaxosDdlOp *op)
 		(void) set_config_option("client_min_messages", "error", PGC_USERSET, PGC_S_SESSION,
 								 GUC_ACTION_SAVE, true, ERROR, false);
 		paxos_needed_extensions_check(op, true);
+		paxos_not_null_before(op);
 		paxos_object_apply(op, 0, true);
 		SetUserIdAndSecContext(user, security);
 		paxos_trial_end(&trial);

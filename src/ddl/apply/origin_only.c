@@ -40,6 +40,7 @@
 #include "ddl/apply/statement.h"
 #include "ddl/trial/trial.h"
 #include "tables/composite.h"
+#include "tables/not_null.h"
 #include "tables/origin_only.h"
 #include "tables/setting_use.h"
 #include "tables/table.h"
@@ -137,6 +138,7 @@ tables_simplified_by(const AlterTableCmd *cmd, Oid table)
 	Oid other;
 
 	if (cmd->subtype == AT_SetNotNull || PaxosRebuildsColumn(cmd) ||
+		paxos_is_not_null_clause(table, cmd) ||
 		(cmd->subtype == AT_AddConstraint && ((Constraint *) cmd->def)->contype == CONSTR_PRIMARY))
 		return find_all_inheritors(table, NoLock, NULL);
 	if (cmd->subtype != AT_AttachPartition || get_rel_relkind(table) != RELKIND_PARTITIONED_TABLE)

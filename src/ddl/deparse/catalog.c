@@ -112,6 +112,11 @@
 	" ' COLLATE ' || nullif(attcollation, typcollation)::regcollation," \
 	" CASE WHEN attgenerated <> '' THEN format(' GENERATED ALWAYS AS (%s) %s', pg_get_expr(adbin, adrelid)," \
 	"  CASE attgenerated WHEN 's' THEN 'STORED' ELSE 'VIRTUAL' END) END)"
+/* From PostgreSQL 18 on, a column that is NOT NULL has a constraint.  Older servers can read this clause for a valid one. */
+#define NOT_NULL_CONSTRAINT "FROM pg_constraint WHERE (conrelid, contype, conkey[1]) = (attrelid, 'n', attnum)"
+#define NOT_NULL_CLAUSE \
+	"(SELECT format(' CONSTRAINT %I NOT NULL%s', conname," FLAG(" NO INHERIT", "connoinherit") ") " NOT_NULL_CONSTRAINT \
+	" AND convalidated)"
 #define COLUMNS \
 	"(SELECT * FROM pg_attribute WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped) a" \
 	" JOIN pg_type t ON t.oid = atttypid LEFT JOIN pg_attrdef ON (adrelid, adnum) = (attrelid, attnum)"
@@ -325,22 +330,23 @@ static const Kind kinds[] = {
 	 */
 	{RelationRelationId,
 	 "SELECT format('CREATE FOREIGN TABLE %s (%s) SERVER %s%s', $2,"
-	 " (SELECT string_agg(" COLUMN(OPTIONS("attfdwoptions")) ", ', ' ORDER BY attnum) FROM " COLUMNS "),"
+	 " (SELECT string_agg(" COLUMN(OPTIONS("attfdwoptions")) " || concat(" NOT_NULL_CLAUSE "), ', ' ORDER BY attnum) FROM " COLUMNS "),"
 	 NAME_OF("pg_foreign_server", "ftserver") "," OPTIONS("ftoptions") ") FROM pg_foreign_table WHERE ftrelid = $1",
 	 "WITH c AS (SELECT a.*, typstorage, pg_get_expr(adbin, adrelid) AS value,"
 	 "  ARRAY(SELECT o FROM unnest(attoptions) o WHERE o !~ '^pg_') AS options FROM " COLUMNS "),"
-	 " k AS (SELECT oid, conname, pg_get_constraintdef(oid) AS definition FROM pg_constraint WHERE conrelid = $1 AND contype = 'c')"
+	 " k AS (SELECT oid, conname, pg_get_constraintdef(oid) AS definition, contype = 'n' AND convalidated AS is_of_column"
+	 "  FROM pg_constraint WHERE conrelid = $1 AND contype IN ('c', 'n'))"
 	 "SELECT setter, resetter, key || setter FROM ("
 	 " SELECT attnum, attnum::text, head || setter, head || resetter"
 	 "  FROM c, format('ALTER FOREIGN TABLE %s ALTER COLUMN %I ', $2, attname) head, LATERAL (VALUES"
 	 "   (CASE attgenerated WHEN '' THEN 'SET DEFAULT ' || value END, 'DROP DEFAULT'),"
-	 "   (" FLAG("SET NOT NULL", "attnotnull") ", 'DROP NOT NULL'),"
+	 "   (" FLAG("SET NOT NULL", "attnotnull AND NOT EXISTS (SELECT " NOT_NULL_CONSTRAINT ")") ", 'DROP NOT NULL'),"
 	 "   ('SET STATISTICS ' || nullif(attstattarget, -1), 'SET STATISTICS -1'),"
 	 "   ('SET STORAGE ' || " STORAGE("nullif(attstorage, typstorage)") ", 'SET STORAGE ' || " STORAGE("typstorage") "),"
 	 "   ('SET (' || " EACH_OPTION("%I = %L", "options") " || ')', 'RESET (' || " EACH_OPTION("%I", "options") " || ')')"
 	 "  ) v(setter, resetter)"
 	 " UNION ALL SELECT 10000 + pass, definition, setter, resetter FROM k, LATERAL (VALUES"
-	 "  (1, format('ALTER FOREIGN TABLE %s ADD CONSTRAINT %I %s', $2, conname, definition),"
+	 "  (1, CASE WHEN NOT is_of_column THEN format('ALTER FOREIGN TABLE %s ADD CONSTRAINT %I %s', $2, conname, definition) END,"
 	 "   format('ALTER FOREIGN TABLE %s DROP CONSTRAINT %I', $2, conname)),"
 	 "  (2, format('COMMENT ON CONSTRAINT %I ON %s IS ', conname, $2) || quote_literal(obj_description(oid, 'pg_constraint')),"
 	 "   format('COMMENT ON CONSTRAINT %I ON %s IS NULL', conname, $2))) v(pass, setter, resetter)"
@@ -351,7 +357,9 @@ static const Kind kinds[] = {
 	 "  (1, head || 'ADD COLUMN ' || " COLUMN("NULL") ", format('%sDROP COLUMN %I', head, attname), '',"
 	 "   alteration || 'TYPE ' || " COLUMN_TYPE "),"
 	 "  (2, alteration || 'OPTIONS (' || " EACH_OPTION("ADD %I %L", "attfdwoptions") " || ')',"
-	 "   alteration || 'OPTIONS (' || " EACH_OPTION("DROP %I", "attfdwoptions") " || ')', attfdwoptions::text, NULL)"
+	 "   alteration || 'OPTIONS (' || " EACH_OPTION("DROP %I", "attfdwoptions") " || ')', attfdwoptions::text, NULL),"
+	 "  (3, (SELECT format('%sADD CONSTRAINT %I %s', head, conname, pg_get_constraintdef(oid)) " NOT_NULL_CONSTRAINT " AND convalidated),"
+	 "   alteration || 'DROP NOT NULL', " NOT_NULL_CLAUSE ", NULL)"
 	 " ) v(pass, setter, resetter, key, changer) WHERE setter IS NOT NULL ORDER BY attnum, pass"},
 };
 

@@ -60,6 +60,7 @@
 #include "sequences/deparse.h"
 #include "sequences/ordered_deparse.h"
 #include "sequences/owned_catalog.h"
+#include "tables/not_null.h"
 #include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_sql_object_definition);
@@ -205,6 +206,10 @@ deparse_domain(StringInfo out, const ObjectAddress *domain, List **more)
 		appendStringInfo(
 			out, " DEFAULT %s",
 			deparse_expression(stringToNode(TextDatumGetCString(bin)), NIL, false, false));
+	if (form->typnotnull && paxos_not_nulls(domain) != NIL)
+		appendStringInfo(
+			out, " CONSTRAINT %s",
+			quote_identifier(((PaxosNotNull *) linitial(paxos_not_nulls(domain)))->name));
 	if (form->typnotnull)
 		appendStringInfoString(out, " NOT NULL");
 	ReleaseSysCache(tuple);

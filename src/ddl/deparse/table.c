@@ -62,6 +62,7 @@
 #include "utils/varlena.h"
 
 #include "base/compat.h"
+#include "base/flag.h"
 #include "ddl/bindings/reparse.h"
 #include "ddl/catalog/cascade.h"
 #include "ddl/catalog/kinds.h"
@@ -70,6 +71,7 @@
 #include "ddl/catalog/object_use.h"
 #include "ddl/catalog/row_type.h"
 #include "ddl/catalog/stored_tree.h"
+#include "ddl/deparse/not_null.h"
 #include "ddl/deparse/object.h"
 #include "ddl/deparse/query.h"
 #include "ddl/deparse/table.h"
@@ -81,6 +83,7 @@
 #include "sequences/owned_catalog.h"
 #include "snapshot/object_order.h"
 #include "tables/constraint.h"
+#include "tables/not_null.h"
 #include "tables/table.h"
 
 /* ------------------------------------------------------------------
@@ -370,7 +373,8 @@ bool
 paxos_is_serial_like(const FormData_pg_attribute *att)
 {
 	return att->attnotnull &&
-		   (att->atttypid == INT2OID || att->atttypid == INT4OID || att->atttypid == INT8OID);
+		   (att->atttypid == INT2OID || att->atttypid == INT4OID || att->atttypid == INT8OID) &&
+		   !paxos_not_null_is_invalid(att);
 }
 
 Oid
@@ -647,6 +651,7 @@ paxos_deparse_column(StringInfo out, Relation rel, AttrNumber attnum, bool sprea
 						 att->atttypid == INT8OID   ? "bigserial"
 						 : att->atttypid == INT2OID ? "smallserial"
 													: "serial");
+		paxos_deparse_not_null(out, rel, attnum, true);
 		return;
 	}
 
@@ -675,8 +680,7 @@ paxos_deparse_column(StringInfo out, Relation rel, AttrNumber attnum, bool sprea
 		if (!spread)
 			paxos_ddl_warn_of_default(name, paxos_ddl_default(rel, attnum));
 	}
-	if (att->attnotnull)
-		appendStringInfoString(out, " NOT NULL");
+	paxos_deparse_not_null(out, rel, attnum, false);
 }
 
 /* CREATE TABLE makes them in this order, whatever was said. */
@@ -955,7 +959,11 @@ const char *const paxos_rest_query =
 List *
 paxos_deparse_rest(Oid relid)
 {
-	return paxos_ddl_texts_of(paxos_rest_query, relid);
+	Relation rel = table_open(relid, NoLock);
+	List *statements = paxos_deparse_late_not_nulls(rel);
+
+	table_close(rel, NoLock);
+	return list_concat(statements, paxos_ddl_texts_of(paxos_rest_query, relid));
 }
 
 void
@@ -1004,7 +1012,7 @@ Datum
 paxos_table_statement(PG_FUNCTION_ARGS)
 {
 	Oid relid = PG_GETARG_OID(0);
-	char *sql;
+	char *volatile sql = NULL;
 	Relation rel;
 	ListCell *lc;
 
@@ -1015,11 +1023,13 @@ paxos_table_statement(PG_FUNCTION_ARGS)
 							   get_rel_name(relid) != NULL
 								   ? psprintf("\"%s\"", get_rel_name(relid))
 								   : psprintf("the relation with OID %u", relid))));
-	sql = paxos_is_matview(relid)
-			  ? paxos_object_definition(&(ObjectAddress){RelationRelationId, relid, 0})
-			  : paxos_deparse_consensus_table(relid, false);
+	if (paxos_is_matview(relid))
+		sql = paxos_object_definition(&(ObjectAddress){RelationRelationId, relid, 0});
+	else
+		PAXOS_WITH_FLAG(paxos_omits_default_names, true,
+						sql = paxos_deparse_consensus_table(relid, false));
 	rel = table_open(relid, NoLock);
-	foreach (lc, paxos_deparse_late_defaults(rel))
+	foreach (lc, list_concat(paxos_deparse_late_defaults(rel), paxos_deparse_late_not_nulls(rel)))
 		sql = psprintf("%s;\n%s", sql, (char *) lfirst(lc));
 	table_close(rel, NoLock);
 	PG_RETURN_TEXT_P(cstring_to_text(sql));

@@ -62,6 +62,7 @@
 #include "ddl/origin/foreign_key.h"
 #include "ddl/origin/inheritance.h"
 #include "ddl/origin/members.h"
+#include "ddl/origin/not_null.h"
 #include "ddl/origin/partition.h"
 #include "ddl/origin/partition_tree.h"
 #include "ddl/origin/rename.h"
@@ -194,6 +195,7 @@ execute_clauses(PaxosAlter *s, PaxosUtility *u, AlterTableStmt *stmt, List *belo
 	foreign_keys = paxos_deparse_fkey_clauses(s, stmt, below);
 	paxos_deparse_alter(s, stmt, clauses.using, below);
 	paxos_tree_check(&s->op, around, suspects);
+	paxos_not_null_tried(&s->op);
 	return foreign_keys;
 }
 

@@ -68,12 +68,14 @@
 #include "ddl/deparse/table.h"
 #include "ddl/deparse/table_rules.h"
 #include "ddl/origin/alter_clauses.h"
+#include "ddl/origin/not_null.h"
 #include "ddl/origin/statement.h"
 #include "ddl/trial/effect.h"
 #include "extensions/catalog.h"
 #include "indexes/partitioned.h"
 #include "sequences/apply.h"
 #include "tables/normalize.h"
+#include "tables/not_null.h"
 #include "tables/origin_only.h"
 #include "tables/table.h"
 #include "values/normal_value.h"
@@ -589,10 +591,15 @@ paxos_alter_prepare(PaxosAlter *s, List *cmds)
 	foreach (lc, cmds)
 	{
 		const AlterTableCmd *cmd = lfirst_node(AlterTableCmd, lc);
-		AttrNumber attnum = cmd->name != NULL ? get_attnum(s->table, cmd->name) : InvalidAttrNumber;
+		const char *column = cmd->subtype == AT_DropConstraint
+								 ? paxos_column_losing_not_null(s->table, cmd)
+								 : cmd->name;
+		AttrNumber attnum = column != NULL ? get_attnum(s->table, column) : InvalidAttrNumber;
 
 		if (attnum > 0 && OidIsValid(paxos_late_sequence(rel, attnum)))
 			s->late_columns = bms_add_member(s->late_columns, attnum);
+		if (attnum > 0 && cmd->subtype == AT_DropConstraint)
+			s->nullable_columns = bms_add_member(s->nullable_columns, attnum);
 		if (cmd->subtype == AT_AlterColumnType)
 		{
 			using[foreach_current_index(lc)] = deparse_using(s, cmd);
@@ -944,10 +951,15 @@ paxos_deparse_alter(PaxosAlter *s, const AlterTableStmt *stmt, char **using, Lis
 			(PaxosSetsExpression(cmd) && needs_origin_values(rel, cmd->name)))
 			s->op.flags |= PAXOS_DDL_EMPTY;
 		resetStringInfo(&one);
-		deparse_clause(s, &one, cmd, rel, using[foreach_current_index(lc)]);
+		if (paxos_is_not_null_clause(s->table, cmd))
+			paxos_deparse_not_null_clause(s, &one, cmd);
+		else
+			deparse_clause(s, &one, cmd, rel, using[foreach_current_index(lc)]);
 		if (one.len > 0)
 			appendStringInfo(&clauses, "%s%s", clauses.len > 0 ? ", " : "", one.data);
 	}
+	for (int attnum = -1; (attnum = bms_next_member(s->nullable_columns, attnum)) >= 0;)
+		check_serial(s, rel, (AttrNumber) attnum);
 
 	/* With the names chosen, whatever clause they came with. */
 	foreach (lc, paxos_ddl_constraints(s->table))

@@ -53,6 +53,7 @@ paxos_foreign_table_check_alter(const AlterTableStmt *stmt, const ObjectAddress 
 			case AT_AlterColumnGenericOptions:
 			case AT_GenericOptions:
 			case AT_AddConstraint:
+			case AT_AlterConstraint:
 			case AT_ValidateConstraint:
 			case AT_DropConstraint:
 			case AT_ChangeOwner:

@@ -81,6 +81,7 @@
 #include "leases/session_key.h"
 #include "tables/constraint.h"
 #include "tables/foreign_key.h"
+#include "tables/not_null.h"
 #include "tables/table.h"
 
 /* ------------------------------------------------------------------
@@ -305,7 +306,8 @@ check_older_keys(Oid table, const AlterTableStmt *stmt)
 			if (cmd->subtype == AT_ValidateConstraint &&
 				strcmp(cmd->name, NameStr(con->conname)) == 0)
 				check_types(lfirst(lk));
-			else if (cmd->subtype == AT_SetNotNull && is_session_table(con->confrelid))
+			else if ((cmd->subtype == AT_SetNotNull || paxos_is_not_null_clause(table, cmd)) &&
+					 is_session_table(con->confrelid))
 				check_session_key(lfirst(lk));
 		}
 	}

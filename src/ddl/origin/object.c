@@ -70,6 +70,7 @@
 #include "ddl/deparse/table_rules.h"
 #include "ddl/origin/attribute.h"
 #include "ddl/origin/members.h"
+#include "ddl/origin/not_null.h"
 #include "ddl/origin/object.h"
 #include "ddl/origin/object_clauses.h"
 #include "ddl/origin/restore.h"
@@ -116,6 +117,7 @@ paxos_object_send(PaxosUtility *u, PaxosDdlOp *op)
 								  "Nothing has been sent.")));
 	paxos_needed_extensions_send(op);
 	paxos_named_sequences_send(op);
+	paxos_not_null_send(op);
 	paxos_ddl_ask_to_try(op);
 	if (u->qc)
 		SetQueryCompletion(u->qc, CreateCommandTag(u->pstmt->utilityStmt), 0);
@@ -658,6 +660,7 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 			if (((AlterDomainStmt *) stmt)->subtype == 'C' && paxos_object_tables(object) != NIL)
 				paxos_portable_check_domain(object->objectId);
 			validated = paxos_domain_validated_by_origin((AlterDomainStmt *) stmt, object);
+			paxos_not_null_tried(&op);
 		}
 		if (IsA(stmt, AlterObjectSchemaStmt))
 		{

@@ -33,6 +33,7 @@
 #include "ddl/origin/alter_clauses.h"
 #include "ddl/origin/object_clauses.h"
 #include "sequences/alter.h"
+#include "tables/not_null.h"
 #include "tables/origin_only.h"
 
 /* 0A000 about an object that every node has; the hint may be NULL. */
@@ -121,7 +122,11 @@ deparse_domain(StringInfo out, AlterDomainStmt *stmt, const ObjectAddress *objec
 			break;
 		case 'C':
 		{
-			Oid constraint = newest_constraint(object->objectId);
+			/* A domain that is NOT NULL already keeps its constraint. */
+			Oid constraint = castNode(Constraint, stmt->def)->contype == CONSTR_NOTNULL &&
+									 paxos_not_nulls(object) != NIL
+								 ? ((PaxosNotNull *) linitial(paxos_not_nulls(object)))->oid
+								 : newest_constraint(object->objectId);
 
 			if (!OidIsValid(constraint))
 				paxos_object_refuse(object, "this form of ADD CONSTRAINT", NULL);

@@ -75,6 +75,7 @@
 #include "ddl/bindings/loadable.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/catalog/stored_tree.h"
+#include "ddl/deparse/not_null.h"
 #include "ddl/deparse/query.h"
 #include "ddl/deparse/table.h"
 #include "ddl/deparse/table_query.h"
@@ -225,6 +226,7 @@ deparse_partition(PaxosDdlOp *op, Oid relid, Oid parent, bool if_not_exists)
 	char *table = paxos_qualified_name(relid);
 	Relation rel = table_open(relid, NoLock);
 	StringInfoData out;
+	ListCell *lc;
 
 	initStringInfo(&out);
 	deparse_alone(&out, rel, if_not_exists);
@@ -233,6 +235,8 @@ deparse_partition(PaxosDdlOp *op, Oid relid, Oid parent, bool if_not_exists)
 										  paxos_qualified_name(parent), table,
 										  paxos_deparse_bound(relid)));
 	deparse_sequences(&out, relid, table);
+	foreach (lc, paxos_deparse_local_not_nulls(relid))
+		paxos_partition_append(&out, lfirst(lc));
 	op->sql = out.data;
 	AtEOXact_GUC(true, nest_level);
 	paxos_ddl_check_dependencies(op, relid, NIL);
@@ -911,6 +915,7 @@ static void
 check_may_adopt(Relation rel)
 {
 	if (has_attached_objects(rel) || has_invalid_constraint(RelationGetRelid(rel)) ||
+		paxos_deparse_late_not_nulls(rel) != NIL ||
 		paxos_catalog_names(PolicyRelationId, PolicyPolrelidPolnameIndexId, Anum_pg_policy_polrelid,
 							RelationGetRelid(rel)))
 		ereport(ERROR,

@@ -71,6 +71,7 @@
 #include "ddl/origin/events.h"
 #include "ddl/origin/heavy.h"
 #include "ddl/origin/members.h"
+#include "ddl/origin/not_null.h"
 #include "ddl/origin/propagate.h"
 #include "ddl/origin/retry.h"
 #include "ddl/origin/transaction.h"
@@ -370,6 +371,7 @@ paxos_ddl_submit(PaxosDdlOp *op)
 	paxos_need_casts(op);
 	paxos_binding_send(op);
 	paxos_target_schemas_send(op);
+	paxos_not_null_send(op);
 	if (!paxos_schema_names_send(op))
 		return false;
 	overloads = paxos_unused_overloads(op);

@@ -63,6 +63,7 @@
 #include "indexes/entry.h"
 #include "tables/foreign_key.h"
 #include "tables/normalize.h"
+#include "tables/not_null.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
 
@@ -395,7 +396,8 @@ prepare_virtual_not_null(Relation rel, EState *estate)
 		NullTest *test;
 		Check *check;
 
-		if (att->attisdropped || is_stored(att) || !att->attnotnull)
+		if (att->attisdropped || is_stored(att) || !att->attnotnull ||
+			paxos_not_null_is_invalid(att))
 			continue;
 		test = makeNode(NullTest);
 		test->arg = (Expr *) build_column_default(rel, att->attnum);
@@ -428,6 +430,22 @@ prepare_checks(const PaxosRewrite *r, Relation rel, EState *estate)
 	return checks;
 }
 
+/* The indexes of the columns in which no row may have a null value. */
+static Bitmapset *
+required_columns(Relation rel)
+{
+	Bitmapset *required = NULL;
+
+	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
+	{
+		Form_pg_attribute att = TupleDescAttr(RelationGetDescr(rel), i);
+
+		if (is_stored(att) && att->attnotnull && !paxos_not_null_is_invalid(att))
+			required = bms_add_member(required, i);
+	}
+	return required;
+}
+
 static void
 report_null(Relation rel, AttrNumber attnum)
 {
@@ -438,7 +456,7 @@ report_null(Relation rel, AttrNumber attnum)
 }
 
 static void
-check_row(Relation rel, List *checks, ExprContext *econtext)
+check_row(Relation rel, const Bitmapset *required, List *checks, ExprContext *econtext)
 {
 	TupleDesc desc = RelationGetDescr(rel);
 	ListCell *lc;
@@ -447,7 +465,7 @@ check_row(Relation rel, List *checks, ExprContext *econtext)
 	{
 		Form_pg_attribute att = TupleDescAttr(desc, i);
 
-		if (is_stored(att) && att->attnotnull && slot_attisnull(econtext->ecxt_scantuple, i + 1))
+		if (bms_is_member(i, required) && slot_attisnull(econtext->ecxt_scantuple, i + 1))
 			report_null(rel, att->attnum);
 	}
 	foreach (lc, checks)
@@ -510,6 +528,7 @@ restore_rows(PaxosRewrite *r)
 	ExprState **defaults = palloc0_array(ExprState *, desc->natts);
 	EState *estate = CreateExecutorState();
 	ExprContext *econtext = GetPerTupleExprContext(estate);
+	Bitmapset *required = required_columns(rel);
 	BulkInsertState bulk = GetBulkInsertState();
 	Bitmapset *regenerated = NULL;
 	List *checks;
@@ -539,7 +558,7 @@ restore_rows(PaxosRewrite *r)
 
 		CHECK_FOR_INTERRUPTS();
 		complete_row(r, saved, defaults, econtext);
-		check_row(rel, checks, econtext);
+		check_row(rel, required, checks, econtext);
 		GetHeapamTableAmRoutine()->tuple_insert(rel, row, GetCurrentCommandId(true), 0, bulk);
 		paxos_writeset_inserted(r->relid, row);
 		MemoryContextSwitchTo(old);
@@ -650,6 +669,7 @@ validate_rows(Oid relid, List *names)
 	ExprContext *econtext = GetPerTupleExprContext(estate);
 	Snapshot snapshot = RegisterSnapshot(GetLatestSnapshot());
 	TableScanDesc scan = table_beginscan(rel, snapshot, 0, NULL);
+	Bitmapset *required = required_columns(rel);
 	List *checks = NIL;
 	ListCell *lc;
 
@@ -666,7 +686,7 @@ validate_rows(Oid relid, List *names)
 	while (table_scan_getnextslot(scan, ForwardScanDirection, econtext->ecxt_scantuple))
 	{
 		CHECK_FOR_INTERRUPTS();
-		check_row(rel, checks, econtext);
+		check_row(rel, required, checks, econtext);
 		ResetExprContext(econtext);
 	}
 	table_endscan(scan);

@@ -37,8 +37,9 @@ typedef struct PaxosAlter
 	char **substitutes; /* likewise: what is sent in place of the default of a new column */
 	Oid reads_rows_of;  /* the table that it scans, with those below it; or InvalidOid */
 	Bitmapset
-		*late_columns;  /* whose sequence CREATE TABLE could not express before the statement */
-	bool creates_index; /* possibly under a name that the statement frees */
+		*late_columns; /* whose sequence CREATE TABLE could not express before the statement */
+	Bitmapset *nullable_columns; /* whose NOT NULL constraint it drops by name */
+	bool creates_index;          /* possibly under a name that the statement frees */
 	bool creates_sequence;
 	List *were_valid; /* names of constraints, as String *, that VALIDATE CONSTRAINT finds so */
 	List *

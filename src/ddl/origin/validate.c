@@ -27,6 +27,7 @@
 #include "ddl/trial/trial.h"
 #include "privileges/owner_privileges.h"
 #include "table_locks/table_lock.h"
+#include "tables/not_null.h"
 #include "tables/table.h"
 
 static bool
@@ -38,6 +39,8 @@ has_one_flag(Oid table, const AlterTableCmd *cmd)
 
 	if (cmd->subtype != AT_ValidateConstraint)
 		return false;
+	if (paxos_is_not_null_clause(table, cmd))
+		return true;
 	tuple = SearchSysCache1(CONSTROID,
 							ObjectIdGetDatum(get_relation_constraint_oid(table, cmd->name, true)));
 	if (!HeapTupleIsValid(tuple))

@@ -294,8 +294,8 @@ sub dumped
 	my ($n) = @_;
 	my $file = "$n->{dir}/dump.sql";
 	$n->run('dump', 'pg_dump', '-d', $n->conninfo, '-f', $file);
-	# A number drawn for each dump; and names of NOT NULL, which PostgreSQL 18 keeps and the log does not.
-	return PaxosCluster::Node::slurp($file) =~ s/^\\(un)?restrict .*//mgr =~ s/ CONSTRAINT (?:"[^"]+"|\S+) NOT NULL/ NOT NULL/gr;
+	# A number drawn for each dump.
+	return PaxosCluster::Node::slurp($file) =~ s/^\\(un)?restrict .*//mgr;
 }
 my $dump = dumped($n1);
 my $m = $new->node(1);
