@@ -94,6 +94,9 @@ static const struct
 	[PAXOS_ALARM_EXTENSION_TABLES] =
 		{"extension tables differ",
 		 "Call paxos_replicate_database() on the node whose rows all nodes are to have."},
+	[PAXOS_ALARM_NOT_NULL] =
+		{"constraints differ",
+		 "Call paxos_replicate_not_null() on the node whose constraint names all nodes are to have.  If a column is NOT NULL on some nodes only, run SET NOT NULL or DROP NOT NULL for it first."},
 	[PAXOS_ALARM_DEFINITION] =
 		{"definition not portable",
 		 "Nodes may compute different values from it.  Use functions that give the same result "
@@ -240,6 +243,18 @@ paxos_alarm_expire(PaxosAlarmKind kind, int after_ms)
 	LWLockRelease(paxos_integrity_lock);
 	if (expired)
 		(void) clear(kind, 0, subject);
+}
+
+bool
+paxos_alarm_stands(PaxosAlarmKind kind)
+{
+	bool stands = false;
+
+	LWLockAcquire(paxos_integrity_lock, LW_SHARED);
+	for (int i = 0; i < paxos_shared->n_alarms; i++)
+		stands |= paxos_shared->alarms[i].kind == kind;
+	LWLockRelease(paxos_integrity_lock);
+	return stands;
 }
 
 px_slot

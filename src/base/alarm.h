@@ -24,6 +24,8 @@ extern void paxos_alarm_clear_range(PaxosAlarmKind kind, px_slot from, px_slot t
 /* Clear the alarms of a kind when the one with the highest subject has stood for so long. */
 extern void paxos_alarm_expire(PaxosAlarmKind kind, int after_ms);
 
+extern bool paxos_alarm_stands(PaxosAlarmKind kind);
+
 /* The highest subject of a kind that stands; 0: none does. */
 extern px_slot paxos_alarm_highest(PaxosAlarmKind kind);
 

@@ -68,7 +68,8 @@ typedef enum PaxosAlarmKind
 	PAXOS_ALARM_NO_TOLERANCE,
 	PAXOS_ALARM_HELD_UP,
 	PAXOS_ALARM_DRAINING,
-	PAXOS_ALARM_EXTENSION_TABLES
+	PAXOS_ALARM_EXTENSION_TABLES,
+	PAXOS_ALARM_NOT_NULL
 } PaxosAlarmKind;
 
 /* The library that orders text, beside the one the indexes were built with. */

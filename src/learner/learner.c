@@ -54,6 +54,7 @@
 #include "base/worker.h"
 #include "convert/access_method.h"
 #include "ddl/deparse/suspect.h"
+#include "ddl/origin/not_null_compare.h"
 #include "extensions/compare.h"
 #include "indexes/library.h"
 #include "indexes/pending_apply.h"
@@ -617,11 +618,12 @@ static void
 look_at_definitions(void)
 {
 	static bool again = true;
+	static bool compares = true;
 	static TimestampTz last = 0;
 	TimestampTz now = GetCurrentTimestamp();
-	bool any;
 
-	if (paxos_learner.turn_given || !again || !TimestampDifferenceExceeds(last, now, QUIET_LOOK_MS))
+	if (paxos_learner.turn_given || !(again || compares) ||
+		!TimestampDifferenceExceeds(last, now, QUIET_LOOK_MS))
 		return;
 	last = now;
 	PG_TRY();
@@ -629,10 +631,15 @@ look_at_definitions(void)
 		StartTransactionCommand();
 		PushActiveSnapshot(
 			GetTransactionSnapshot()); /* a domain's condition may call functions in SQL */
-		any = paxos_portable_alarm();
-		any |= paxos_zones_look();
-		any |= paxos_extensions_look();
-		again = any;
+		if (again)
+		{
+			bool any = paxos_portable_alarm();
+
+			any |= paxos_zones_look();
+			any |= paxos_extensions_look();
+			again = any;
+		}
+		compares = paxos_not_null_look();
 		PopActiveSnapshot();
 		CommitTransactionCommand();
 	}

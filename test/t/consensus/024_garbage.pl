@@ -75,6 +75,7 @@ my %known = (
 	check_extensions => { good => [ @head, "'{plpgsql,1.0,pg_catalog}'" ] },
 	create_extension => { good => [ @head, "'plpgsql'", 'NULL', 'NULL', "'public'", "'node'", 'false' ], any => [qw(name of_version schema path owner cascade)] },
 	check_conversion => { good => [ @head, "'{}'" ], any => [qw(objects)] },
+	compare_not_null => { good => [ @head, "''" ], any => [qw(digests)] },
 	compare_extension_tables => { good => [ @head, "''" ], any => [qw(digests)] },
 	check_storage => { good => [ @head, 1, 1, 'false' ], any => [qw(table_id heapallindexed)], fails => '00000|22003|22004|22023|55000|0A000' },
 	check_roles => { good => [ @head, "'{node}'" ], any => [qw(roles)] },

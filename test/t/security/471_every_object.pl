@@ -16,14 +16,14 @@ decide closed => qw(
   barrier create_cluster fail_command leave_cluster rebuild_text recover_from_majority_loss rejoin replicate_database resync transfer_leadership
   paxos_alter_member paxos_create_cluster paxos_demote_member paxos_fail_command paxos_leave_cluster
   paxos_promote_member paxos_rebuild_text paxos_recover_from_majority_loss paxos_rejoin
-  paxos_conversion_obstacles paxos_detach_database paxos_replicate_database paxos_replicate_new_objects paxos_unreplicate_database
+  paxos_conversion_obstacles paxos_detach_database paxos_replicate_database paxos_replicate_new_objects paxos_replicate_not_null paxos_unreplicate_database
   paxos_resync paxos_table_definition paxos_transfer_leadership paxos_truncate_log paxos_trust_node paxos_verify paxos_amcheck
   backstop backstop_install capture log_entries policies_of table_handler table_place table_rest table_statement);
 
 # The same, and for members of paxos_peer.
 decide peers => qw(
   paxos_add_member paxos_remove_member add_member remove_member claim_any_invitation close_invitation health member_conninfos role_definitions
-  accept accept_slots await_transactions caught_up check_conversion check_extensions check_function check_roles check_statement compare_digests compare_extension_tables lock_table unlock_tables
+  accept accept_slots await_transactions caught_up check_conversion check_extensions check_function check_roles check_statement compare_digests compare_extension_tables compare_not_null lock_table unlock_tables
   configure create_extension deliver_messages describe_roles fetch form_begin form_contents form_identity form_lock form_probe form_reach
   form_record form_unlock forward forward_batches greet hand_over introduce is_instance join_record pre_vote
   prepare readmit sequence_next snapshot_objects snapshot_open snapshot_parts snapshot_read transfer try_statement verified
