@@ -88,7 +88,7 @@ PaxosRows *
 paxos_rows_open(PaxosRowsSpec spec)
 {
 	PaxosRows *rows = MemoryContextAllocZero(TopTransactionContext, sizeof(PaxosRows));
-	Relation rel = table_open(spec.relid, NoLock);
+	Relation rel = table_open(spec.relid, AccessShareLock);
 
 	rows->spec = spec;
 	rows->is_read = !RELKIND_HAS_STORAGE(rel->rd_rel->relkind) || !RelationIsPopulated(rel);

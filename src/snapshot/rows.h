@@ -25,7 +25,7 @@ typedef struct PaxosRowsSpec
 
 typedef struct PaxosRows PaxosRows;
 
-/* The caller has locked the table.  The reader lasts until paxos_rows_end(). */
+/* Locks the table, if the caller has not.  The reader lasts until paxos_rows_end(). */
 extern PaxosRows *paxos_rows_open(PaxosRowsSpec spec);
 
 /* The next piece, in the current memory context, and its number of rows.  NULL after the last. */
