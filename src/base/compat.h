@@ -482,6 +482,28 @@ paxos_have_free_procs(int n)
 #define PaxosCheckIsEnforced(check) true
 #endif
 
+/* Login triggers: of a row of pg_database, and of this connection. */
+#if PG_VERSION_NUM >= 170000
+#define PaxosHasLoginTriggers(database) ((database)->dathasloginevt)
+#define PaxosLoginTriggersFire() (MyDatabaseHasLoginEventTriggers && event_triggers)
+#define PaxosSkipLoginTriggers() (MyDatabaseHasLoginEventTriggers = false)
+#else
+#define PaxosHasLoginTriggers(database) false
+#define PaxosLoginTriggersFire() false
+#define PaxosSkipLoginTriggers() ((void) 0)
+#endif
+
+/* The functions with which pg_restore restores statistics. */
+#if PG_VERSION_NUM >= 180000
+#define PAXOS_RESTORES_STATISTICS true
+#define PaxosSetsStatistics(function)                                                           \
+	((function) == F_PG_RESTORE_RELATION_STATS || (function) == F_PG_RESTORE_ATTRIBUTE_STATS || \
+	 (function) == F_PG_CLEAR_RELATION_STATS || (function) == F_PG_CLEAR_ATTRIBUTE_STATS)
+#else
+#define PAXOS_RESTORES_STATISTICS false
+#define PaxosSetsStatistics(function) false
+#endif
+
 /* A logical message, and the state of a subscribed table. */
 #if PG_VERSION_NUM >= 170000
 #define PaxosLogMessage(prefix, content, len, transactional) \

@@ -79,6 +79,9 @@ sub poll
 	}
 }
 
+# The major version of the PostgreSQL of the tests.
+sub major { return qx('$BINDIR/pg_config' --version) =~ / (\d+)/ ? $1 : die "pg_config has failed\n"; }
+
 # Is the PostgreSQL of the tests built with ICU?  From 16 on it is unless somebody says no.
 sub has_icu
 {
