@@ -1,10 +1,13 @@
 /*
  * origin.c
- *	  Tells the other nodes which tables have been analyzed.
+ *	  Tells the other nodes which tables have been analyzed, and which statistics have been restored.
  *
  * Statistics are not replicated state: each node samples its own rows.  So the command is sent after the commit, behind the
  * transaction's own rows, and nobody waits for it.  ANALYZE therefore works without a majority, and beside changes of local
  * tables.  The tables are named as they are at the commit, because one that the transaction has created has no number before.
+ *
+ * Restored statistics travel as records (analyze/restored.c).  Each string of a record follows its relation, in the form of a
+ * table whose schema is empty.  A node of version 1.3 finds no such table, and analyzes the relation instead.
  *
  * State: the tables of the transaction, and then its commands.  A crash can lose them.
  */
@@ -22,10 +25,13 @@
 #include "utils/acl.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
+#include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
 #include "analyze/origin.h"
+#include "analyze/restored.h"
 #include "base/compat.h"
+#include "base/once.h"
 #include "base/require.h"
 #include "base/stand_aside.h"
 #include "base/utility.h"
@@ -36,49 +42,106 @@
 #include "table_locks/statement.h"
 #include "tables/table.h"
 
-/* That many names fit into a command. */
+/* What fits into a command. */
 #define TABLES_PER_COMMAND 4096
+#define RECORD_BYTES_PER_COMMAND (PX_MAX_COMMAND_BYTES / 4)
 
 /* In TopTransactionContext. */
 static List *analyzed = NIL; /* OIDs */
 static List *commands = NIL; /* StringInfo */
+static bool restores = false;
 
 /* ---- the commit ---- */
 
-static void
-add_command(PaxosCommand *command)
+typedef struct Draft
 {
-	StringInfo bytes = palloc0(sizeof(StringInfoData));
+	PaxosCommand command;
+	Size record_bytes;
+} Draft;
+
+static void
+finish_command(Draft *draft)
+{
+	StringInfo bytes;
 	Size len;
 
-	bytes->data = paxos_command_encode(command, &len);
+	if (draft->command.u.analyze.n_tables == 0)
+		return;
+	bytes = palloc0(sizeof(StringInfoData));
+	bytes->data = paxos_command_encode(&draft->command, &len);
 	bytes->len = (int) len;
 	commands = lappend(commands, bytes);
-	command->u.analyze.n_tables = 0;
+	draft->command.u.analyze.n_tables = 0;
+	draft->record_bytes = 0;
+}
+
+static void
+add_names(Draft *draft, char *schema, char *name)
+{
+	PaxosAnalyzeOp *op = &draft->command.u.analyze;
+	char **names = op->names + (Size) 2 * op->n_tables++;
+
+	names[0] = schema;
+	names[1] = name;
+}
+
+/* Without a record, or if that is too large, the other nodes analyze the table. */
+static void
+add_relation(Draft *draft, Oid relid, const List *record)
+{
+	char *schema = get_namespace_name(get_rel_namespace(relid));
+	Size bytes = 0;
+	const ListCell *lc;
+
+	if (schema == NULL)
+		return;
+	foreach (lc, record)
+		bytes += strlen(lfirst(lc));
+	if (bytes > RECORD_BYTES_PER_COMMAND)
+		record = NIL;
+	if (draft->command.u.analyze.n_tables + 1 + list_length(record) > TABLES_PER_COMMAND ||
+		draft->record_bytes + bytes > RECORD_BYTES_PER_COMMAND)
+		finish_command(draft);
+	add_names(draft, schema, get_rel_name(relid));
+	foreach (lc, record)
+		add_names(draft, "", lfirst(lc));
+	draft->record_bytes += bytes;
+}
+
+static void
+add_restored(Draft *draft)
+{
+	ListCell *relation;
+	ListCell *record;
+
+	PushActiveSnapshot(GetTransactionSnapshot());
+	foreach (relation, paxos_restored_relations())
+	{
+		Oid relid = lfirst_oid(relation);
+
+		if (!paxos_is_consensus_table(paxos_table_of_statistics(relid)))
+			continue;
+		foreach (record, paxos_restored_records(relid))
+			add_relation(draft, relid, lfirst(record));
+	}
+	PopActiveSnapshot();
 }
 
 static void
 prepare_commands(void)
 {
 	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
-	PaxosCommand command = {.kind = PAXOS_COMMAND_ANALYZE};
-	PaxosAnalyzeOp *op = &command.u.analyze;
+	Draft draft = {{.kind = PAXOS_COMMAND_ANALYZE}};
 	ListCell *lc;
 
-	op->names = palloc_array(char *, (Size) 2 * TABLES_PER_COMMAND);
+	draft.command.u.analyze.names = palloc_array(char *, (Size) 2 * TABLES_PER_COMMAND);
 	list_sort(analyzed, list_oid_cmp);
 	list_deduplicate_oid(analyzed);
 	foreach (lc, analyzed)
-	{
-		char **names = op->names + (Size) 2 * op->n_tables;
-
-		names[0] = get_namespace_name(get_rel_namespace(lfirst_oid(lc)));
-		names[1] = get_rel_name(lfirst_oid(lc));
-		if (names[0] != NULL && names[1] != NULL && ++op->n_tables == TABLES_PER_COMMAND)
-			add_command(&command);
-	}
-	if (op->n_tables > 0)
-		add_command(&command);
+		add_relation(&draft, lfirst_oid(lc), NIL);
+	if (restores)
+		add_restored(&draft);
+	finish_command(&draft);
 	MemoryContextSwitchTo(caller);
 }
 
@@ -87,7 +150,7 @@ at_transaction_end(XactEvent event, void *arg)
 {
 	ListCell *lc;
 
-	if (event == XACT_EVENT_PRE_COMMIT && analyzed != NIL)
+	if (event == XACT_EVENT_PRE_COMMIT && (analyzed != NIL || restores))
 		prepare_commands();
 	if (event != XACT_EVENT_COMMIT && event != XACT_EVENT_ABORT && event != XACT_EVENT_PREPARE)
 		return;
@@ -95,6 +158,13 @@ at_transaction_end(XactEvent event, void *arg)
 		(void) paxos_submit_and_leave(((StringInfo) lfirst(lc))->data,
 									  ((StringInfo) lfirst(lc))->len, false);
 	analyzed = commands = NIL;
+	restores = false;
+}
+
+static void
+watch_transaction(void)
+{
+	PAXOS_ONCE(RegisterXactCallback(at_transaction_end, NULL));
 }
 
 /* ---- the statement ---- */
@@ -147,14 +217,11 @@ all_tables(void)
 static void
 note_tables(const VacuumStmt *stmt)
 {
-	static bool registered = false;
 	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
 	List *relids = stmt->rels == NIL ? all_tables() : NIL;
 	ListCell *lc;
 
-	if (!registered)
-		RegisterXactCallback(at_transaction_end, NULL);
-	registered = true;
+	watch_transaction();
 	foreach (lc, stmt->rels)
 	{
 		const VacuumRelation *named = lfirst_node(VacuumRelation, lc);
@@ -171,6 +238,13 @@ note_tables(const VacuumStmt *stmt)
 	MemoryContextSwitchTo(caller);
 }
 
+static bool
+tells_others(void)
+{
+	return !paxos_applying && !paxos_trying && paxos_replicates_all_ddl() &&
+		   paxos_database_replicates_all_kinds() && paxos_member_here();
+}
+
 void
 paxos_analyze_utility(PaxosUtility *u)
 {
@@ -178,7 +252,16 @@ paxos_analyze_utility(PaxosUtility *u)
 	bool is_vacuum = IsA(stmt, VacuumStmt);
 
 	paxos_utility_pass(u);
-	if (is_vacuum && analyzes(stmt) && !paxos_applying && !paxos_trying &&
-		paxos_replicates_all_ddl() && paxos_database_replicates_all_kinds() && paxos_member_here())
+	if (is_vacuum && analyzes(stmt) && tells_others())
 		note_tables(stmt);
+}
+
+void
+paxos_analyze_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+{
+	if (access != OAT_FUNCTION_EXECUTE || !paxos_function_sets_statistics(object_id) ||
+		!tells_others())
+		return;
+	watch_transaction();
+	restores = true;
 }

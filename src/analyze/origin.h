@@ -8,5 +8,6 @@
 #include "base/hook_call.h"
 
 extern PaxosUtilityHandler paxos_analyze_utility;
+extern PaxosAccessHandler paxos_analyze_access;
 
 #endif /* PAXOS_ANALYZE_ORIGIN_H */

@@ -1,8 +1,8 @@
 /*
  * queue.c
- *	  The tables that this node has yet to analyze.
+ *	  The tables that this node has yet to analyze, and the statistics that it has yet to restore.
  *
- * One worker runs at a time (analyze/worker.c).  A table that is named again while it waits is analyzed once.  If no
+ * One worker runs at a time (analyze/worker.c), so the order is kept.  A table that is named again while it waits is analyzed once.  If no
  * background process is free, the tables go on waiting.
  *
  * State: the queue, in the learner's memory.  A restart loses it, which leaves the tables to autovacuum.
@@ -12,33 +12,134 @@
 #include "access/xact.h"
 #include "catalog/namespace.h"
 #include "miscadmin.h"
+#include "pgstat.h"
+#include "storage/fd.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 
 #include "analyze/queue.h"
+#include "analyze/restored.h"
 #include "base/shmem.h"
 #include "tables/table.h"
 
 #define RETRY_US UINT64CONST(1000000)
 
-static List *waiting = NIL;
+/* A worker is given records until they have that size. */
+#define FILE_BYTES (8 * 1024 * 1024)
+
+typedef struct Task
+{
+	Oid relid;
+	int len;                            /* 0: the table is to be analyzed */
+	char record[FLEXIBLE_ARRAY_MEMBER]; /* as in the file */
+} Task;
+
+static List *waiting = NIL; /* of Task */
 static BackgroundWorkerHandle *worker = NULL;
 static px_usec retry_at = 0;
+
+char *
+paxos_analyze_file(void)
+{
+	return psprintf("%s/paxos_analyzer.%u", PG_STAT_TMP_DIR, MyDatabaseId);
+}
+
+/* Is that the last thing that waits for the table? */
+static bool
+is_to_be_analyzed(Oid relid)
+{
+	for (int i = list_length(waiting) - 1; i >= 0; i--)
+	{
+		const Task *task = list_nth(waiting, i);
+
+		if (task->relid == relid)
+			return task->len == 0;
+	}
+	return false;
+}
+
+/* 'names' are those of a relation, followed by a record of so many strings (analyze/origin.c). */
+static void
+enqueue(char *const *names, int n_strings)
+{
+	Oid relid = get_relname_relid(names[1], get_namespace_oid(names[0], true));
+	StringInfoData record;
+	MemoryContext caller;
+	Task *task;
+
+	initStringInfo(&record);
+	if (n_strings > 0 && paxos_can_restore_statistics())
+	{
+		appendStringInfo(&record, "%u%c", relid, '\0');
+		for (int i = 1; i <= n_strings; i++)
+			appendStringInfo(&record, "%s%c", names[2 * i + 1], '\0');
+		appendStringInfoChar(&record, '\0');
+	}
+	if (!OidIsValid(relid) ||
+		!paxos_is_consensus_table(record.len > 0 ? paxos_table_of_statistics(relid) : relid) ||
+		(record.len == 0 && is_to_be_analyzed(relid)))
+		return;
+	caller = MemoryContextSwitchTo(TopMemoryContext);
+	task = palloc(offsetof(Task, record) + record.len);
+	task->relid = relid;
+	task->len = record.len;
+	memcpy(task->record, record.data, record.len);
+	waiting = lappend(waiting, task);
+	MemoryContextSwitchTo(caller);
+}
 
 void
 paxos_analyze_enqueue(const PaxosAnalyzeOp *op, px_node origin)
 {
-	for (int i = 0; origin != paxos_shared->node_id && i < 2 * op->n_tables; i += 2)
-	{
-		Oid relid = get_relname_relid(op->names[i + 1], get_namespace_oid(op->names[i], true));
-		MemoryContext caller;
+	int first = 0;
 
-		if (!OidIsValid(relid) || !paxos_is_consensus_table(relid))
+	for (int i = 1; origin != paxos_shared->node_id && i <= op->n_tables; i++)
+	{
+		if (i < op->n_tables && op->names[(Size) 2 * i][0] == '\0')
 			continue;
-		caller = MemoryContextSwitchTo(TopMemoryContext);
-		waiting = list_append_unique_oid(waiting, relid);
-		MemoryContextSwitchTo(caller);
+		enqueue(op->names + (Size) 2 * first, i - first - 1);
+		first = i;
 	}
+}
+
+/* These two return how many tasks they have taken from the head of the queue. */
+static int
+take_tables(PaxosAnalyzeJob *job)
+{
+	ListCell *lc;
+
+	foreach (lc, waiting)
+	{
+		const Task *task = lfirst(lc);
+
+		if (task->len > 0 || job->n_tables == lengthof(job->tables))
+			break;
+		job->tables[job->n_tables++] = task->relid;
+	}
+	return job->n_tables;
+}
+
+/* A full disk must not stop the learner, so a failure only takes none. */
+static int
+take_records(void)
+{
+	char *path = paxos_analyze_file();
+	FILE *file = AllocateFile(path, PG_BINARY_W);
+	bool failed = file == NULL;
+	int bytes = 0;
+	int n = 0;
+
+	pfree(path);
+	for (; !failed && n < list_length(waiting) && bytes < FILE_BYTES; n++)
+	{
+		const Task *task = list_nth(waiting, n);
+
+		if (task->len == 0)
+			break;
+		failed = fwrite(task->record, task->len, 1, file) != 1;
+		bytes += task->len;
+	}
+	return (file != NULL && FreeFile(file) != 0) || failed ? 0 : n;
 }
 
 static bool
@@ -69,6 +170,7 @@ paxos_analyze_start_worker(void)
 {
 	PaxosAnalyzeJob job = {0};
 	pid_t pid;
+	int n;
 
 	if (waiting == NIL)
 		return false;
@@ -78,11 +180,14 @@ paxos_analyze_start_worker(void)
 	if (worker != NULL)
 		pfree(worker);
 	worker = NULL;
-	for (; job.n_tables < Min(list_length(waiting), (int) lengthof(job.tables)); job.n_tables++)
-		job.tables[job.n_tables] = list_nth_oid(waiting, job.n_tables);
-	if (start(&job))
-		waiting = list_delete_first_n(waiting, job.n_tables);
-	else
+	n = ((const Task *) linitial(waiting))->len > 0 ? take_records() : take_tables(&job);
+	if (n == 0 || !start(&job))
+	{
 		retry_at = paxos_now_us() + RETRY_US;
+		return true;
+	}
+	for (int i = 0; i < n; i++)
+		pfree(list_nth(waiting, i));
+	waiting = list_delete_first_n(waiting, n);
 	return waiting != NIL;
 }

@@ -9,12 +9,15 @@
 
 #include "command/command.h"
 
-/* What a worker finds in bgw_extra. */
+/* What a worker finds in bgw_extra.  A job without tables is to restore the records in the file. */
 typedef struct PaxosAnalyzeJob
 {
 	int n_tables;
 	Oid tables[BGW_EXTRALEN / sizeof(Oid) - 1];
 } PaxosAnalyzeJob;
+
+/* That file.  For each record it has the relation's OID, the record's strings, and an empty one.  All end with a null byte. */
+extern char *paxos_analyze_file(void);
 
 /* Applies the command. */
 extern void paxos_analyze_enqueue(const PaxosAnalyzeOp *op, px_node origin);

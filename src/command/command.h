@@ -305,7 +305,7 @@ typedef struct PaxosVerifyOp
 typedef struct PaxosAnalyzeOp
 {
 	int n_tables;
-	char **names; /* the schema and the name of each, in turn */
+	char **names; /* the schema and the name of each, in turn; see there for an empty schema */
 } PaxosAnalyzeOp;
 
 typedef struct PaxosMissingMember
