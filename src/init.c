@@ -38,6 +38,7 @@
 #include "hooks/chains.h"
 #include "hooks/client_message.h"
 #include "hooks/database_defaults.h"
+#include "hooks/login_triggers.h"
 #include "hooks/guard.h"
 #include "hooks/row_version.h"
 #include "indexes/entry.h"
@@ -170,6 +171,7 @@ shmem_request(void)
 		RequestAddinShmemSpace(paxos_fitness_shmem_size());
 		RequestAddinShmemSpace(paxos_drain_state_shmem_size());
 		RequestAddinShmemSpace(paxos_drain_clients_shmem_size());
+		RequestAddinShmemSpace(paxos_login_triggers_shmem_size());
 		RequestAddinShmemSpace(paxos_running_shmem_size());
 		RequestAddinShmemSpace(paxos_lock_manager_shmem_size());
 		RequestAddinShmemSpace(paxos_kept_shmem_size());
@@ -206,6 +208,7 @@ attach(void)
 	paxos_fitness_shmem_init();
 	paxos_drain_state_shmem_init();
 	paxos_drain_clients_shmem_init();
+	paxos_login_triggers_shmem_init();
 	paxos_running_shmem_init();
 	paxos_lock_manager_shmem_init();
 	paxos_kept_shmem_init();

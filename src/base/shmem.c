@@ -24,6 +24,7 @@
 
 #include "access/xlog.h"
 #include "commands/dbcommands.h"
+#include "libpq/libpq-be.h"
 #include "miscadmin.h"
 #include "port/pg_bitutils.h"
 #include "storage/latch.h"
@@ -222,9 +223,13 @@ paxos_membership_here(void)
 {
 	PaxosMembership membership;
 
+	/* While a client is authenticated, its database is known only by name. */
+	bool is_named = !OidIsValid(MyDatabaseId) && MyProcPort != NULL &&
+					strcmp(MyProcPort->database_name, paxos_database) == 0;
+
 	LWLockAcquire(paxos_identity_lock, LW_SHARED);
-	membership =
-		paxos_shared->database_oid == MyDatabaseId ? paxos_shared->membership : PAXOS_NO_DATABASE;
+	membership = is_named || paxos_shared->database_oid == MyDatabaseId ? paxos_shared->membership
+																		: PAXOS_NO_DATABASE;
 	LWLockRelease(paxos_identity_lock);
 	return membership;
 }

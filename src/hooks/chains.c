@@ -50,6 +50,7 @@
 #include "hooks/dependents.h"
 #include "hooks/fixed_statement.h"
 #include "hooks/guard.h"
+#include "hooks/login_triggers.h"
 #include "hooks/query.h"
 #include "hooks/unplanned_calls.h"
 #include "indexes/build.h"
@@ -321,7 +322,7 @@ utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 static PaxosAccessHandler *const access_chain[] = {
 	paxos_sequence_calls_access,  paxos_dependents_access,     paxos_own_tables_access,
 	paxos_unplanned_calls_access, paxos_logical_target_access, paxos_large_object_access,
-	paxos_other_database_access,
+	paxos_other_database_access,  paxos_analyze_access,
 };
 
 /* Then these, if an object is created, altered or dropped. */
@@ -394,6 +395,7 @@ authenticated(Port *port, int status)
 		return;
 	paxos_reserve_admit(port);
 	paxos_drain_admit(port);
+	paxos_login_triggers_admit(port);
 }
 
 static void

@@ -35,6 +35,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "hooks/database_defaults.h"
+#include "hooks/login_triggers.h"
 #include "net/connection.h"
 #include "replicated/database.h"
 #include "roles/delegate.h"
@@ -132,6 +133,7 @@ at_transaction_end(XactEvent event, void *arg)
 	{
 		logged_in = true;
 		paxos_database_defaults_update();
+		paxos_login_triggers_decide();
 	}
 	else if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT || event == XACT_EVENT_PREPARE)
 		checked = false;
