@@ -1,6 +1,7 @@
 # Three nodes on one machine (docs/containers.md).  In this directory:
 #
 #   (umask 077; openssl rand -hex 32 >cluster.secret; openssl rand -hex 16 >password.secret)
+#   echo BASE=docker.io/library/postgres:18-trixie >.env
 #   docker compose up --wait
 name: paxos
 
@@ -8,6 +9,9 @@ x-node: &node
   build:
     context: ..
     dockerfile: containers/Containerfile
+    args:
+      # Volumes cannot change their major version, so the default stays.
+      BASE: ${BASE:-docker.io/library/postgres:15-bookworm}
   environment:
     PAXOS_PEERS: db1,db2,db3
     PAXOS_SECRET_FILE: /run/secrets/cluster

@@ -34,6 +34,10 @@ my $services = decode_json($compose->{out})->{services};
 my @names = sort keys %$services;
 is_deeply([ map { [ $_->{hostname}, $_->{environment}{PAXOS_PEERS}, $_->{volumes}[0]{source} ] } @$services{@names} ],
 	[ map { [ $_, join(',', @names), $_ ] } qw(db1 db2 db3) ], '... and each of three nodes has its name, the list of all, and its own volume');
+my ($default) = PaxosCluster::Node::slurp("$containers/Containerfile") =~ /^ARG BASE=(.*)/m;
+is($services->{db1}{build}{args}{BASE}, $default, "its base image is the Containerfile's");
+$compose = run('env', 'BASE=postgres:18-trixie', "$bin/docker-compose", '-f', "$containers/compose.yaml", qw(config --format json));
+is(decode_json($compose->{out})->{services}{db3}{build}{args}{BASE}, 'postgres:18-trixie', '... unless BASE names another');
 
 # ---- the API server ----
 
