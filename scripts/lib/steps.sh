@@ -8,6 +8,9 @@ declare -A suite_of=()		# by step; one that is missing is a suite of its own
 declare -A is_one=()		# by step: it counts as one test
 unsteady=()			# steps whose failure did not come again
 
+# The TAP files that need packages which exist only for the system's server.
+SYSTEM_ONLY="^# Needs (other extensions|the system's PostgreSQL)"
+
 in_suite() {			# suite step...
 	local name
 	for name in "${@:2}"; do suite_of[$name]=$1; done

@@ -1,4 +1,5 @@
 # pgvector: columns and indexes through all nodes, and on one that joins.
+# Needs the system's PostgreSQL.
 #
 # Debian 12 has no package.  PGVECTOR names the prefix of a build for the server's major version.  For PostgreSQL 15,
 # scripts/test gets one from conda-forge if micromamba is installed.

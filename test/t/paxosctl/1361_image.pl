@@ -1,5 +1,6 @@
 # Runs as root (scripts/test), or not at all: it makes roots and namespaces.
 # Takes long.
+# Needs the system's PostgreSQL.
 #
 # The image of containers/Containerfile on a stand-in for the official one, and its entry point as the first process of
 # each node.  Every start gives a node a new address, and its name resolves only while it runs.
