@@ -32,12 +32,12 @@ sub add_table
 	return;
 }
 
-# Returns a session of the publisher that holds up the table's initial copy.
+# Returns a session of the publisher that holds up the table's initial copy, whose slot waits for all running transactions.
 sub begin_copy
 {
 	my ($name) = @_;
 	my $blocker = $old->session;
-	$blocker->query("BEGIN; LOCK $name");
+	$blocker->query('BEGIN; SELECT pg_current_xact_id()');
 	$n1->sql('ALTER SUBSCRIPTION s REFRESH PUBLICATION');
 	$n1->poll_sql("SELECT srsubstate FROM pg_subscription_rel WHERE srrelid = '$name'::regclass", 'd');
 	return $blocker;
