@@ -4,7 +4,7 @@
 PaxosRandomSql - random DDL and DML about the objects that a database has.
 
 	srand $seed;
-	my $sql = PaxosRandomSql::statement(\@catalog, in_block => 1);
+	my $sql = PaxosRandomSql::statement(\@catalog, major => 18, in_block => 1);
 
 @catalog is the result of $CATALOG, so a statement usually names objects that exist.  Many fail
 nevertheless, which is intended.  All objects are in the schemas s1, s2 and s3.
@@ -52,7 +52,7 @@ WITH schema AS (SELECT * FROM pg_namespace WHERE nspname ~ '^s\d$'),
   UNION ALL
   SELECT 'pg_constraint', oid, 0, 'constraint', conname, CASE conrelid WHEN 0 THEN contypid::regtype::text ELSE conrelid::regclass::text END,
     contype::text, (pg_get_constraintdef(oid), conislocal, coninhcount)::text
-  FROM pg_constraint WHERE connamespace IN (SELECT oid FROM schema) AND contype <> 'n' AND (contype <> 'f' OR conparentid = 0)
+  FROM pg_constraint WHERE connamespace IN (SELECT oid FROM schema) AND (contype <> 'f' OR conparentid = 0)
   UNION ALL
   SELECT 'pg_trigger', t.oid, 0, 'trigger', tgname, tgrelid::regclass::text, '', (pg_get_triggerdef(t.oid), tgenabled)::text
   FROM rel JOIN pg_trigger t ON tgrelid = rel.oid WHERE NOT tgisinternal AND tgname ~ '^g\d'
@@ -130,6 +130,21 @@ my %RULE = (
 	  . '|ALTER <column> {SET DEFAULT <value>|DROP DEFAULT}|ALTER <column> {SET|DROP} NOT NULL'
 	  . '|ADD <table_constraint>|ADD <table_constraint>|ADD <named>{CHECK (<condition>)|FOREIGN KEY (<integer>) <references>} NOT VALID'
 	  . '|DROP CONSTRAINT <constraint><cascade>|VALIDATE CONSTRAINT <constraint>}',
+	total => '{<integer> * 2|<immutable>(<integer>)|coalesce(<integer>, 0)|length(<text>)}',    # or the table could not be read
+	enforced => '{ENFORCED|NOT ENFORCED|NOT ENFORCED}',
+	not_null => '{|CONSTRAINT <new k> }NOT NULL',
+	column_of_18 => '{<new_column> <type>{| DEFAULT <value>} <not_null>{||| NO INHERIT}|<virtual>{|||| NOT NULL| CHECK (<same> <> <value>)}|<virtual>'
+	  . '|<new_column> int {CHECK (<same> <> <value>)|<references>} <enforced>}',
+	constraint_of_18 => '{<not_null> <column>{||| NO INHERIT}|<not_null> <column>|<named>{CHECK (<condition>)|FOREIGN KEY (<integer>) <references>} <enforced>}',
+	alteration_of_17 => '{ALTER <computed> SET EXPRESSION AS (<total>)|ALTER <computed> SET EXPRESSION AS (<total>)'
+	  . '|ADD COLUMN <generated>|ALTER <column> SET STATISTICS DEFAULT|SET ACCESS METHOD DEFAULT}',
+	alteration_of_18 => '{ADD COLUMN <column_of_18>|ADD COLUMN <column_of_18>|ADD <constraint_of_18>|ADD <constraint_of_18>|ADD <not_null> <column> NOT VALID'
+	  . '|ALTER CONSTRAINT <constraint f> {ENFORCED|NOT ENFORCED}|ALTER CONSTRAINT <constraint n> {INHERIT|NO INHERIT}'
+	  . '|{VALIDATE|DROP} CONSTRAINT <constraint n>}',
+	old_and_new => ' RETURNING {old.*, new.*|old.<column>, new.<same>|WITH (OLD AS o, NEW AS n) o.<column>, n}',
+	merge => 'MERGE INTO {<table>|<table>|<view>} t USING (VALUES (1), (4), (8)) v(n) ON id = n WHEN MATCHED THEN {DELETE|UPDATE SET <column> = <value>}'
+	  . '{|| WHEN NOT MATCHED BY TARGET AND n = 4 THEN INSERT (id) VALUES (n)}'
+	  . '{| WHEN NOT MATCHED BY SOURCE AND <comparison> THEN {DELETE|UPDATE SET <column> = <value>}}',
 	audit => q{INSERT INTO public.audit AS a VALUES (concat(TG_TABLE_NAME, TG_OP), 1) ON CONFLICT (event) DO UPDATE SET n = a.n + 1;},
 	object => '{TABLE <table>|VIEW <view>|MATERIALIZED VIEW <matview>|SEQUENCE <sequence>|FUNCTION <function>|TYPE <enum>|DOMAIN <domain>'
 	  . '|TYPE <composite>}',
@@ -199,6 +214,23 @@ my @STATEMENTS = (
 	[ 3, 'DROP <object><cascade>' ],
 	[ 0.6, '{CREATE SCHEMA {|IF NOT EXISTS }s{1|2|3}|ALTER SCHEMA <schema> RENAME TO s{1|2|3}}' ],
 	[ 0.2, '{DROP SCHEMA s{2|3}<cascade>|REASSIGN OWNED BY {ann|bob} TO app|DROP OWNED BY bob<cascade>}' ]);
+
+# The same for what each major version has added.
+my %SINCE = (
+	16 => [
+		[ 1, 'ALTER TABLE <table> {ADD COLUMN <new_column> text STORAGE {MAIN|EXTERNAL|DEFAULT}|ALTER <column> SET STORAGE DEFAULT}' ],
+		[ 1, 'SELECT JSON_OBJECT(\'v\': <column>), <column>::text IS JSON FROM <source>' ] ],
+	17 => [
+		[ 6, 'ALTER TABLE <only><table> <alteration_of_17>{||||, <alteration>}' ],
+		[ 4, '<merge>{| RETURNING merge_action(), t.*}' ],
+		[ 1, '{GRANT MAINTAIN ON <relation> TO|REVOKE MAINTAIN ON <relation> FROM} <grantee>' ],
+		[ 1, 'ALTER DOMAIN <domain> ADD <not_null>' ] ],
+	18 => [
+		[ 4, 'CREATE TABLE <new_table> (<columns>, <column_of_18>{|, <constraint_of_18>}){||| <partition_by>}' ],
+		[ 1, 'CREATE TABLE <new_table> (<id> int PRIMARY KEY, c1 int4range, c2 int4range, {UNIQUE (c1, c2 WITHOUT OVERLAPS)|FOREIGN KEY (c1, PERIOD c2) REFERENCES <temporal> (c1, PERIOD c2)})' ],
+		[ 14, 'ALTER TABLE <only><table> <alteration_of_18>{||||, <alteration>|, <alteration_of_18>}' ],
+		[ 6, '{INSERT INTO <table> <rows>{| ON CONFLICT (<first>) DO UPDATE SET <column> = excluded.<same>}|<merge>'
+			  . '|UPDATE <table> SET <column> = <value> <where>|DELETE FROM <table> <where>}<old_and_new>' ] ]);
 
 # ---- the statement at hand ----
 
@@ -329,7 +361,8 @@ my %PICK = (
 	child => sub { one_of(parts_of('table', $last{relation}{name}))->{name} },
 	another => sub { one_of(similar_tables())->{name} },
 	referenced => sub { one_of(grep { $_->{type} eq 'p' } all('constraint'))->{parent} },
-	constraint => sub { name(parts_of('constraint', $last{relation}{name})) },
+	temporal => sub { one_of(grep { $_->{definition} =~ /WITHOUT OVERLAPS/ } all('constraint'))->{parent} },
+	constraint => sub { my ($type) = @_; name(grep { !$type || $_->{type} eq $type } parts_of('constraint', $last{relation}{name})) },
 	any_constraint => sub { name(all('constraint')) },
 	immutable => sub { function('integer') =~ s/\(.*//r },
 	counter => sub { function('bigint') },
@@ -339,6 +372,7 @@ my %PICK = (
 	integer => sub { column($INTEGER) },
 	text => sub { column(qr/text|char/) },
 	first => sub { ($last{column} = one_of(grep { $_->{name} eq 'id' || $_->{definition} && $_->{definition} =~ /^\(1,/ } @{ $last{columns} }))->{name} },
+	computed => sub { one_of(grep { ($_->{definition} // '') =~ /^\(\d+,.,[^,]*,[sv],/ } @{ $last{columns} })->{name} },
 	same => sub { $last{column}{name} },
 	same_type => sub { $last{column}{type} },
 	value => sub { value($last{column}{type}) },
@@ -351,6 +385,7 @@ my %PICK = (
 	new_table => sub { $last{columns} = []; one_of('', '', '', 's2.') . new_name('t') },
 	id => sub { new_column('id') },
 	new_column => sub { new_column(new_name('c')) },
+	virtual => sub { my $from = expand('<total>'); new_column(new_name('c')) . " int GENERATED ALWAYS AS ($from)" . one_of('', ' VIRTUAL') },
 	generated => sub { my $from = expand('<expression>'); new_column(new_name('c')) . " int GENERATED ALWAYS AS ($from) STORED" });
 
 # Mostly the tables that have the columns of the last relation, and no parent.
@@ -370,8 +405,10 @@ sub expand
 
 sub template
 {
-	my $at = rand sum map { $_->[0] } @STATEMENTS;
-	return (grep { ($at -= $_->[0]) < 0 } @STATEMENTS)[0][1];
+	my ($major) = @_;
+	my @all = (@STATEMENTS, map { @{ $SINCE{$_} } } grep { $_ <= $major } sort keys %SINCE);
+	my $at = rand sum map { $_->[0] } @all;
+	return (grep { ($at -= $_->[0]) < 0 } @all)[0][1];
 }
 
 sub statement
@@ -388,7 +425,7 @@ sub statement
 	until (defined $sql)
 	{
 		%last = (columns => []);
-		my $template = template();
+		my $template = template($opt{major});
 		next if $template =~ s/^!// && $opt{in_block};
 
 		# A query names columns before their relation.

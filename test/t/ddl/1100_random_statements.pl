@@ -25,6 +25,7 @@ use Test::More;
 my $first_seed = $ENV{PAXOS_SEED} // 1;
 my $rounds = $ENV{PAXOS_ROUNDS} // 1;
 my $statements = $ENV{PAXOS_STATEMENTS} // 800;
+my $major = PaxosCluster::major();
 
 my $ERROR_OF_ROWS = qr/^(?:2[23]|44|P0)/;
 
@@ -123,7 +124,7 @@ sub has_column
 sub next_statement
 {
 	my (@options) = @_;
-	my $sql = PaxosRandomSql::statement(\@catalog, @options);
+	my $sql = PaxosRandomSql::statement(\@catalog, major => $major, @options);
 	return $sql =~ /^ALTER TABLE (\S+) (?:AT|DE)TACH/ && has_column($1, 'nextval') ? next_statement(@options) : $sql;
 }
 
@@ -171,7 +172,7 @@ sub compare_catalogs
 	my @differences = PaxosSchemaFile::compare_lines("node $node", comparable(catalog_of($sessions[ $node - 1 ])), 'PostgreSQL', comparable(@catalog));
 	return 1 if !@differences;
 	my %balance;
-	$balance{ s/^only [^:]*: //r =~ s/_(?:check|key|fkey|idx|excl)\K\d+//gr } += /^only PostgreSQL/ ? 1 : -1 for @differences;
+	$balance{ s/^only [^:]*: //r =~ s/_(?:check|key|fkey|idx|excl|not_null)\K\d+//gr } += /^only PostgreSQL/ ? 1 : -1 for @differences;
 	die join("\n", 'the catalogs differ', @differences) . "\n" if grep { $_ != 0 } values %balance;
 	$count{'seeds that end at a generated name'}++;
 	return 0;
