@@ -29,10 +29,13 @@ my $results = $ENV{COMPAT_RESULTS};
 my @all = qw([test_setup] insert insert_conflict [create_misc] create_table [create_index] [create_view]
   constraints triggers updatable_views select_into select_distinct subselect union case join aggregates
   transactions portals arrays update delete namespace
-  privileges matview lock replica_identity rowsecurity identity generated create_table_like
-  merge tsrf tid rules foreign_key window portals_p2 combocid
+  privileges matview lock replica_identity rowsecurity identity generated generated_stored create_table_like
+  merge tsrf tid generated_virtual rules foreign_key window portals_p2 combocid
   plancache limit plpgsql copy2 temp domain rangefuncs prepare truncate alter_table sequence polymorphism rowtypes returning largeobject with
   partition_prune indexing enum jsonb groupingsets event_trigger fast_default inherit typed_table vacuum cluster async dependency);
+
+# PostgreSQL 18 has split "generated" in two.
+@all = grep { !/^generated/ || -f "$regress/sql/$_.sql" } @all;
 
 my ($keyed, $written, $join_every) = (0, 0, 1);
 GetOptions('keyed' => \$keyed, 'as-written' => \$written, 'join-every=i' => \$join_every) && $join_every > 0
