@@ -304,8 +304,12 @@ leave_policy(const FormData_pg_shdepend *d)
 	ArrayType *roles;
 	bool isnull;
 
+	/* It has named the role twice, and went the first time. */
 	if (tuple == NULL)
-		elog(ERROR, "could not find policy %u", d->objid);
+	{
+		table_close(rel, AccessShareLock);
+		return;
+	}
 	roles = DatumGetArrayTypeP(
 		heap_getattr(tuple, Anum_pg_policy_polroles, RelationGetDescr(rel), &isnull));
 	table_close(rel, AccessShareLock);

@@ -122,7 +122,7 @@ CREATE FUNCTION site.one(site.stage) RETURNS int LANGUAGE sql AS 'SELECT 1';
 GRANT USAGE ON SCHEMA site TO guest; GRANT USAGE ON TYPE site.stage TO guest; GRANT EXECUTE ON FUNCTION site.one TO guest;
 GRANT SELECT (id) ON site.house TO guest; GRANT SELECT ON site.houses TO guest;
 GRANT USAGE ON SEQUENCE site.house_id_seq TO guest; GRANT USAGE ON SEQUENCE site.permit TO guest;
-CREATE POLICY alone ON site.house TO guest USING (true); CREATE POLICY both_of_them ON site.house TO guest, app USING (true);
+CREATE POLICY alone ON site.house TO guest, guest USING (true); CREATE POLICY both_of_them ON site.house TO guest, app USING (true);
 RESET ROLE;
 GRANT CONNECT ON DATABASE postgres TO guest;
 END
