@@ -105,6 +105,30 @@ has_parsed_arguments(Oid copy)
 	return has;
 }
 
+/* On the copy they are ordinary columns.  'columns' has those of the expressions, as pull_varattnos() gives them. */
+static void
+refuse_virtual_columns(Oid table, const IndexStmt *stmt, Bitmapset *columns)
+{
+	ListCell *lc;
+
+	foreach (lc, list_concat_copy(stmt->indexParams, stmt->indexIncludingParams))
+	{
+		const char *name = lfirst_node(IndexElem, lc)->name;
+
+		if (name != NULL)
+			columns = bms_add_member(columns,
+									 get_attnum(table, name) - FirstLowInvalidHeapAttributeNumber);
+	}
+	for (int i = -FirstLowInvalidHeapAttributeNumber; (i = bms_next_member(columns, i)) >= 0;)
+	{
+		char kind = get_attgenerated(table, i + FirstLowInvalidHeapAttributeNumber);
+
+		if (kind != '\0' && kind != ATTRIBUTE_GENERATED_STORED)
+			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+							errmsg("indexes on virtual generated columns are not supported")));
+	}
+}
+
 /* The copy has another row type.  A snapshot could not create a function of the row type before the table, either. */
 static void
 refuse_whole_row(Oid table, IndexStmt *stmt, const char *query)
@@ -119,6 +143,7 @@ refuse_whole_row(Oid table, IndexStmt *stmt, const char *query)
 	if (bms_is_member(InvalidAttrNumber - FirstLowInvalidHeapAttributeNumber, columns))
 		paxos_ddl_not_supported("a whole-row reference in an index",
 								"Pass the columns that the expression needs instead of the row.");
+	refuse_virtual_columns(table, analyzed, columns);
 }
 
 /* Columns can be qualified with the table's name, names[0].  The copy has names[1]. */

@@ -97,6 +97,8 @@ SKIP:
 	$n3->sql('SET paxos.ddl = tables; CREATE PUBLICATION mine FOR TABLE price');
 	PaxosPlain::same_output($n2, 'virtual columns', <<'SQL');
 INSERT INTO price VALUES (1, 10), (2, 20)
+CREATE INDEX ON price (shown)
+CREATE INDEX ON price (id) WHERE shown > 0
 ALTER TABLE price ALTER shown SET EXPRESSION AS (net * 4)
 ALTER TABLE price ALTER shown SET EXPRESSION AS (nullif(net, 10)), ADD noise float8 DEFAULT random()
 ALTER TABLE price ADD never int GENERATED ALWAYS AS (nullif(net, 10)) NOT NULL, ADD noise float8 DEFAULT random()
