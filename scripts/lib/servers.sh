@@ -1,3 +1,4 @@
+# shellcheck shell=bash
 # Sourced after common.sh: finds other versions of PostgreSQL than the system's, and gets them from conda-forge.
 #
 # They stay in SERVERS, so that later runs neither fetch them nor, with ccache, compile for them again.  The user that
