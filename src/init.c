@@ -508,7 +508,8 @@ define_settings(void)
 		"paxos.databases_led",
 		"How many databases of this server have the leader of their cluster here.",
 		"Other nodes ask for it before they take leadership over.", &databases_led, 0, 0,
-		PAXOS_MAX_CLUSTERS, PGC_INTERNAL, GUC_NO_SHOW_ALL | GUC_DISALLOW_IN_FILE, NULL, NULL,
+		PAXOS_MAX_CLUSTERS, PGC_INTERNAL,
+		GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE, NULL, NULL,
 		paxos_show_databases_led);
 
 	MarkGUCPrefixReserved("paxos");
