@@ -43,6 +43,7 @@
 #include "base/stand_aside.h"
 #include "base/version.h"
 #include "command/command.h"
+#include "ddl/apply/default_partition.h"
 #include "ddl/apply/definition.h"
 #include "ddl/apply/derived_key.h"
 #include "ddl/apply/drop_events.h"
@@ -290,6 +291,7 @@ paxos_ddl_run_statement(Node *stmt, const char *sql)
 	paxos_index_builds_begin();
 	PG_TRY();
 	{
+		paxos_default_partition_check(stmt);
 		execute(p, sql);
 	}
 	PG_CATCH();

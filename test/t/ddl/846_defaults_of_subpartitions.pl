@@ -90,4 +90,9 @@ for my $kind ('TEMPORARY TABLE', 'TABLE')
 	is($n3->sql_after_barrier(q{SELECT to_regclass('empty')}), 'empty', "a local $kind that uses a sequence drops nothing on other nodes");
 }
 
+
+$n1->sql('CREATE TABLE listed (k int) PARTITION BY LIST (k); CREATE TABLE unlisted PARTITION OF listed DEFAULT; INSERT INTO listed VALUES (8)');
+is($n1->try("$_ CREATE TABLE eight PARTITION OF listed FOR VALUES IN (8, NULL)")->{sqlstate}, '23514', "$_ a row of the default partition belongs to a list with NULL")
+  for '', 'BEGIN;';
+ok($n1->try('CREATE TABLE nine PARTITION OF listed FOR VALUES IN (9, NULL)')->{ok}, '... and to no other');
 done_testing;
