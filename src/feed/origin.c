@@ -97,9 +97,11 @@ paxos_record_changes(PG_FUNCTION_ARGS)
 	} while (!paxos_ddl_submit(&op));
 	if (PG_ARGISNULL(1))
 		PG_RETURN_NULL();
-	if (!paxos_recorded_read(table_id, GetLatestSnapshot(), &recorded))
+	PushActiveSnapshot(GetLatestSnapshot());
+	if (!paxos_recorded_read(table_id, GetActiveSnapshot(), &recorded))
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 						errmsg("changes of the table are no longer recorded"),
 						errdetail("Another session has stopped the recording.")));
+	PopActiveSnapshot();
 	PG_RETURN_INT64(paxos_position_say(recorded.since));
 }
