@@ -765,6 +765,27 @@ committed_name(Oid nsp, const char *name)
 	return name;
 }
 
+/* A statement's text names the schemas of all that it refers to. */
+static bool
+has_renamed_schema(void)
+{
+	Relation catalog = table_open(NamespaceRelationId, AccessShareLock);
+	SysScanDesc scan = systable_beginscan(catalog, InvalidOid, false, NULL, 0, NULL);
+	bool has = false;
+	HeapTuple row;
+
+	while (!has && HeapTupleIsValid(row = systable_getnext(scan)))
+	{
+		Form_pg_namespace form = (Form_pg_namespace) GETSTRUCT(row);
+
+		has = TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(row->t_data)) &&
+			  namestrcmp(&form->nspname, committed_name(form->oid, NameStr(form->nspname))) != 0;
+	}
+	systable_endscan(scan);
+	table_close(catalog, AccessShareLock);
+	return has;
+}
+
 void
 paxos_ddl_ask_members(const char *schema, const char *owner, int64 table_id, List *names)
 {
@@ -873,7 +894,8 @@ paxos_ddl_ask_to_try(const PaxosDdlOp *op)
 
 	if (paxos_needs_uncommitted_role(op->sql, op->owner))
 		return;
-	if (paxos_ddl_needs_own(op) || paxos_extensions_are_uncommitted())
+	if (paxos_ddl_needs_own(op) || paxos_extensions_are_uncommitted() ||
+		(paxos_ddl_in_transaction && has_renamed_schema()))
 	{
 		paxos_ddl_ask_target_schemas(op);
 		return;
