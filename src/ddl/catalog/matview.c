@@ -45,11 +45,17 @@ paxos_set_relkind(Oid relid, char relkind)
 {
 	Relation classes = table_open(RelationRelationId, RowExclusiveLock);
 	HeapTuple tuple = SearchSysCacheCopy1(RELOID, ObjectIdGetDatum(relid));
+	Relation rel;
 
 	if (!HeapTupleIsValid(tuple))
 		elog(ERROR, "cache lookup failed for relation %u", relid);
 	((Form_pg_class) GETSTRUCT(tuple))->relkind = relkind;
 	CatalogTupleUpdate(classes, &tuple->t_self, tuple);
+
+	/* PostgreSQL 18 asserts that a cache entry keeps its kind when it is rebuilt, as it is next. */
+	rel = table_open(relid, AccessShareLock);
+	rel->rd_rel->relkind = relkind;
+	table_close(rel, AccessShareLock);
 	table_close(classes, RowExclusiveLock);
 	CommandCounterIncrement();
 }
