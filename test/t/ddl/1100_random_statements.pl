@@ -54,7 +54,7 @@ my @KNOWN = (
 	[ qr/^ALTER TABLE .*, (?:ADD|ALTER|DROP|VALIDATE) /, qr/ERROR (?:0A|2|42|55)/, qr/^(?:0A|2|42|55)/ ],
 );
 
-my ($cluster, $plain, @sessions, $reference, @catalog, @history, %count);
+my ($cluster, $plain, @sessions, $reference, @catalog, @history, %count, $role);
 
 sub pick { my (@choices) = @_; return $choices[ rand @choices ]; }
 
@@ -125,6 +125,9 @@ sub next_statement
 {
 	my (@options) = @_;
 	my $sql = PaxosRandomSql::statement(\@catalog, major => $major, @options);
+
+	# An index needs its function granted by name (docs/index-functions.md), which ann and bob seldom have.
+	return next_statement(@options) if $role && $sql =~ /^CREATE .*INDEX .*\bf\d\(/;
 	return $sql =~ /^ALTER TABLE (\S+) (?:AT|DE)TACH/ && has_column($1, 'nextval') ? next_statement(@options) : $sql;
 }
 
@@ -197,7 +200,7 @@ sub run_statements
 	while ($count{statements} < $end)
 	{
 		my ($node, $before) = (pick(1, 2, 3), "@catalog");
-		my $role = rand() < 0.05 && pick('ann', 'bob');
+		$role = rand() < 0.05 && pick('ann', 'bob');
 		both($node, "SET ROLE $role") if $role;
 		(rand() < 0.12 ? \&transaction_block : \&one_statement)->($node);
 		both($node, "SET ROLE $usual_role") if $role;
