@@ -303,7 +303,7 @@ written(Relation rel, Node *expr)
 List *
 paxos_portable_suspects_of(Oid relid)
 {
-	Relation rel = try_table_open(relid, NoLock); /* locked by the caller */
+	Relation rel = try_table_open(relid, AccessShareLock);
 	List *list = NIL;
 	ListCell *lc;
 
@@ -326,7 +326,7 @@ paxos_portable_suspects_of(Oid relid)
 		s->why = why;
 		list = lappend(list, s);
 	}
-	table_close(rel, NoLock);
+	table_close(rel, AccessShareLock);
 	return list;
 }
 
