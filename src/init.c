@@ -38,6 +38,7 @@
 #include "hooks/chains.h"
 #include "hooks/client_message.h"
 #include "hooks/database_defaults.h"
+#include "hooks/login_triggers.h"
 #include "hooks/guard.h"
 #include "hooks/row_version.h"
 #include "indexes/entry.h"
@@ -170,6 +171,7 @@ shmem_request(void)
 		RequestAddinShmemSpace(paxos_fitness_shmem_size());
 		RequestAddinShmemSpace(paxos_drain_state_shmem_size());
 		RequestAddinShmemSpace(paxos_drain_clients_shmem_size());
+		RequestAddinShmemSpace(paxos_login_triggers_shmem_size());
 		RequestAddinShmemSpace(paxos_running_shmem_size());
 		RequestAddinShmemSpace(paxos_lock_manager_shmem_size());
 		RequestAddinShmemSpace(paxos_kept_shmem_size());
@@ -206,6 +208,7 @@ attach(void)
 	paxos_fitness_shmem_init();
 	paxos_drain_state_shmem_init();
 	paxos_drain_clients_shmem_init();
+	paxos_login_triggers_shmem_init();
 	paxos_running_shmem_init();
 	paxos_lock_manager_shmem_init();
 	paxos_kept_shmem_init();
@@ -505,7 +508,8 @@ define_settings(void)
 		"paxos.databases_led",
 		"How many databases of this server have the leader of their cluster here.",
 		"Other nodes ask for it before they take leadership over.", &databases_led, 0, 0,
-		PAXOS_MAX_CLUSTERS, PGC_INTERNAL, GUC_NO_SHOW_ALL | GUC_DISALLOW_IN_FILE, NULL, NULL,
+		PAXOS_MAX_CLUSTERS, PGC_INTERNAL,
+		GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE, NULL, NULL,
 		paxos_show_databases_led);
 
 	MarkGUCPrefixReserved("paxos");

@@ -25,6 +25,7 @@ use Test::More;
 my $first_seed = $ENV{PAXOS_SEED} // 1;
 my $rounds = $ENV{PAXOS_ROUNDS} // 1;
 my $statements = $ENV{PAXOS_STATEMENTS} // 800;
+my $major = PaxosCluster::major();
 
 my $ERROR_OF_ROWS = qr/^(?:2[23]|44|P0)/;
 
@@ -53,7 +54,7 @@ my @KNOWN = (
 	[ qr/^ALTER TABLE .*, (?:ADD|ALTER|DROP|VALIDATE) /, qr/ERROR (?:0A|2|42|55)/, qr/^(?:0A|2|42|55)/ ],
 );
 
-my ($cluster, $plain, @sessions, $reference, @catalog, @history, %count);
+my ($cluster, $plain, @sessions, $reference, @catalog, @history, %count, $role);
 
 sub pick { my (@choices) = @_; return $choices[ rand @choices ]; }
 
@@ -123,7 +124,10 @@ sub has_column
 sub next_statement
 {
 	my (@options) = @_;
-	my $sql = PaxosRandomSql::statement(\@catalog, @options);
+	my $sql = PaxosRandomSql::statement(\@catalog, major => $major, @options);
+
+	# An index needs its function granted by name (docs/index-functions.md), which ann and bob seldom have.
+	return next_statement(@options) if $role && $sql =~ /^CREATE .*INDEX .*\bf\d\(/;
 	return $sql =~ /^ALTER TABLE (\S+) (?:AT|DE)TACH/ && has_column($1, 'nextval') ? next_statement(@options) : $sql;
 }
 
@@ -171,7 +175,7 @@ sub compare_catalogs
 	my @differences = PaxosSchemaFile::compare_lines("node $node", comparable(catalog_of($sessions[ $node - 1 ])), 'PostgreSQL', comparable(@catalog));
 	return 1 if !@differences;
 	my %balance;
-	$balance{ s/^only [^:]*: //r =~ s/_(?:check|key|fkey|idx|excl)\K\d+//gr } += /^only PostgreSQL/ ? 1 : -1 for @differences;
+	$balance{ s/^only [^:]*: //r =~ s/_(?:check|key|fkey|idx|excl|not_null)\K\d+//gr } += /^only PostgreSQL/ ? 1 : -1 for @differences;
 	die join("\n", 'the catalogs differ', @differences) . "\n" if grep { $_ != 0 } values %balance;
 	$count{'seeds that end at a generated name'}++;
 	return 0;
@@ -196,7 +200,7 @@ sub run_statements
 	while ($count{statements} < $end)
 	{
 		my ($node, $before) = (pick(1, 2, 3), "@catalog");
-		my $role = rand() < 0.05 && pick('ann', 'bob');
+		$role = rand() < 0.05 && pick('ann', 'bob');
 		both($node, "SET ROLE $role") if $role;
 		(rand() < 0.12 ? \&transaction_block : \&one_statement)->($node);
 		both($node, "SET ROLE $usual_role") if $role;
