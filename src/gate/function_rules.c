@@ -130,7 +130,8 @@ typedef struct Verification
 {
 	const char *source; /* the body, if it is a string */
 	bool is_inlined;
-	List *used; /* the objects and types that are not built in, as ObjectAddress * */
+	bool minds_changes; /* of built-in objects on this node */
+	List *used;         /* the objects and types that are not built in, as ObjectAddress * */
 	List *callees;
 	const char *why;
 } Verification;
@@ -153,7 +154,7 @@ static bool
 is_unsafe_object(Verification *v, Oid class_id, Oid object_id)
 {
 	note_use(v, class_id, object_id);
-	if (paxos_built_in_is_redefined(class_id, object_id))
+	if (v->minds_changes && paxos_built_in_is_redefined(class_id, object_id))
 		return fail(
 			v, psprintf("It uses %s, which has been changed on this node.",
 						getObjectDescription(&(ObjectAddress){class_id, object_id, 0}, false)));
@@ -181,11 +182,18 @@ is_stable_by_settings(Oid function)
 	return false;
 }
 
+/* An index of version 1.3 can rely on a mark that a built-in function has got on all nodes. */
+static bool
+is_immutable(Oid function, bool minds_changes)
+{
+	return paxos_original_volatility(function) == PROVOLATILE_IMMUTABLE ||
+		   (!minds_changes && func_volatile(function) == PROVOLATILE_IMMUTABLE);
+}
+
 bool
 paxos_function_may_be_called(Oid function)
 {
-	return paxos_original_volatility(function) == PROVOLATILE_IMMUTABLE ||
-		   is_stable_by_settings(function);
+	return is_immutable(function, false) || is_stable_by_settings(function);
 }
 
 static bool
@@ -195,8 +203,8 @@ is_unsafe_call(Oid function, void *context)
 
 	if (is_unsafe_object(v, ProcedureRelationId, function))
 		return true;
-	if (v->is_inlined ? paxos_original_volatility(function) != PROVOLATILE_IMMUTABLE
-					  : !paxos_function_may_be_called(function))
+	if (!is_immutable(function, v->minds_changes) &&
+		(v->is_inlined || !is_stable_by_settings(function)))
 		return fail(v,
 					psprintf("It calls %s, which is not immutable.", format_procedure(function)));
 	if (!paxos_portable_is_known(function))
@@ -245,7 +253,7 @@ has_unsafe_substitute(Verification *v, Oid operator)
 	{
 		ObjectAddress substitute = {OperatorRelationId, lfirst_oid(lc), 0};
 		Oid function = get_opcode(substitute.objectId);
-		Verification inner = {.is_inlined = v->is_inlined};
+		Verification inner = {.is_inlined = v->is_inlined, .minds_changes = v->minds_changes};
 
 		if (!OidIsValid(function) || paxos_function_may_use(&substitute, false))
 			continue;
@@ -844,9 +852,9 @@ paxos_trusted_function_hint(Oid function)
 }
 
 const char *
-paxos_function_trouble(Oid function, List **callees)
+paxos_function_trouble(Oid function, bool minds_changes, List **callees)
 {
-	Verification v = {0};
+	Verification v = {.minds_changes = minds_changes};
 	const char *why;
 	Query *body;
 
@@ -889,9 +897,9 @@ paxos_function_names_used(Oid function)
  */
 
 const char *
-paxos_function_inlining_trouble(Oid function, char **meaning)
+paxos_function_inlining_trouble(Oid function, bool minds_changes, char **meaning)
 {
-	Verification v = {.is_inlined = true};
+	Verification v = {.is_inlined = true, .minds_changes = minds_changes};
 	Query *body = NULL;
 	const char *why;
 

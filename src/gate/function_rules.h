@@ -13,8 +13,11 @@
 /*
  * Why not every node may execute this function, as a sentence; NULL if they may.  The replicated functions that an
  * untrusted one calls are added to '*callees', and have to be examined, too.  Errors in its body are raised.
+ *
+ * With 'minds_changes', a built-in object that has been changed on this node counts.  That is for DDL on its origin: when the
+ * function runs, a refusal would stop the learner.
  */
-extern const char *paxos_function_trouble(Oid function, List **callees);
+extern const char *paxos_function_trouble(Oid function, bool minds_changes, List **callees);
 
 /* May the function of an ordinary role call this one for an index? */
 extern bool paxos_function_may_be_called(Oid function);
@@ -32,7 +35,8 @@ extern const char *paxos_objects_trouble(const List *objects);
  * The same as paxos_function_trouble() for a replicated function that is not declared IMMUTABLE, and that an index would
  * have to inline.  If it may, '*meaning' is set to a text that stands for its body.
  */
-extern const char *paxos_function_inlining_trouble(Oid function, char **meaning);
+extern const char *paxos_function_inlining_trouble(Oid function, bool minds_changes,
+												   char **meaning);
 
 /* Does the body mean that with the current search path and settings, too?  Errors in it are raised. */
 extern bool paxos_function_means(Oid function, const char *meaning);

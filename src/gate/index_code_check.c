@@ -78,7 +78,7 @@ check_inlining(const PaxosCodeUser *user, Oid function)
 		get_rel_relkind(user->address.objectId) != RELKIND_INDEX ||
 		get_rel_relispartition(user->table) || list_member_oid(user->installed, function))
 		refuse_function(user, function, "It is not immutable.", "Declare it IMMUTABLE.");
-	why = paxos_function_inlining_trouble(function, &meaning);
+	why = paxos_function_inlining_trouble(function, true, &meaning);
 	if (why != NULL)
 		refuse_function(user, function,
 						psprintf("It is not immutable, and cannot be inlined.  %s", why),
@@ -136,7 +136,7 @@ check_functions(const PaxosCodeUser *user)
 			check_inlining(user, function);
 			inlined = function;
 		}
-		why = paxos_function_trouble(function, &functions);
+		why = paxos_function_trouble(function, true, &functions);
 		if (why != NULL)
 			refuse_function(
 				user, function, why,

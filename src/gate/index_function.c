@@ -278,14 +278,14 @@ examine(Facts *facts)
 	facts->users_types = paxos_users_types_among(paxos_function_objects(facts->function));
 	if (facts->users_types != NIL)
 		flush_casts();
-	facts->trouble = paxos_function_trouble(facts->function, &callees);
+	facts->trouble = paxos_function_trouble(facts->function, false, &callees);
 	facts->is_polymorphic = !paxos_function_is_compiled(facts->function) &&
 							paxos_function_is_polymorphic(facts->function);
 
 	/* The body of a trusted function is not parsed just because another one calls it. */
 	if (facts->trouble == NULL && facts->is_replicated && needs_inlining(facts->function) &&
 		(facts->is_called || !facts->is_trusted))
-		(void) paxos_function_inlining_trouble(facts->function, &facts->meaning);
+		(void) paxos_function_inlining_trouble(facts->function, false, &facts->meaning);
 	facts->search_path = paxos_function_search_path(facts->function);
 	facts->schemas = paxos_function_schemas(facts->function);
 	facts->settings = paxos_function_settings(facts->function);

@@ -5,6 +5,7 @@
 #	so are the existing ones after a change (paxos_require_change_unused) ("in use")
 #	the other members are asked (paxos_members_compare_built_ins) ("another node's change")
 #	a node reads commands with the original functions (paxos_make_original) ("single-row statements")
+#	a running function is not refused for a change (minds_changes) ("stops no learner")
 #	a rewritten row is compared with postgres.bki (original_row) ("as before")
 #	which nodes evaluate a constraint does not depend on the change (paxos_contains_mutable) ("its domain")
 use strict;
@@ -95,6 +96,16 @@ is($c->same_everywhere('SELECT body FROM note', 'single-row statements beside a 
 $n2->fails($_, '55000', qr/node1.*has been changed/, "another node's change: $_ is rejected")
   for 'CREATE INDEX ON post (upper(body))', q{CREATE TABLE doc (t text, v tsvector GENERATED ALWAYS AS (to_tsvector('german', t)) STORED)},
   q{CREATE INDEX ON post USING gin (to_tsvector('dutch', body))};
+
+$n2->sql(<<'SQL', user => 'app');
+CREATE FUNCTION words_of(text) RETURNS tsvector IMMUTABLE LANGUAGE sql AS $$SELECT to_tsvector('german', $1)$$;
+CREATE TABLE letter (body text);
+CREATE INDEX ON letter USING gin (words_of(body));
+INSERT INTO letter VALUES ('Text');
+SQL
+is($c->same_everywhere('TABLE letter', "a change that only the body of an index's function uses"), 'Text', '... stops no learner');
+$n1->fails('CREATE INDEX ON post USING gin (words_of(body))', '0A000', $changed, '... but its own node rejects such an index', user => 'app');
+$n2->sql('DROP TABLE letter');
 
 # ---- the change comes second ----
 
