@@ -15,8 +15,8 @@ sub is_skipped { my ($n) = @_; return try_psql($n, 'app', 'SELECT 1', PGTARGETSE
 my $token = invite($n1);
 $n2->conf("shared_preload_libraries = 'paxos_ext'");
 $n2->restart;
-$n2->sql(q{CREATE DATABASE app TEMPLATE template0 LOCALE 'C.UTF-8'; CREATE ROLE early LOGIN}, database => 'postgres');
-my $early = $n2->session(user => 'early');
+$n2->sql(q{CREATE DATABASE app TEMPLATE template0 LOCALE 'C.UTF-8'; CREATE ROLE early LOGIN PASSWORD 'x'}, database => 'postgres');
+my $early = do { local $ENV{PGPASSWORD} = 'x'; $n2->session(user => 'early') };
 ctl_fails($n2, [ 'join', @here ], 3, qr/close database "app".*restart/s, 'a join stops until paxos.database names the database', input => $token);
 ok(is_skipped($n2), 'clients skip it meanwhile');
 like($early->query('SELECT lo_create(0)'), qr/57P01/, 'and open sessions have ended');
