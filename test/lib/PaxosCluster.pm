@@ -80,7 +80,8 @@ sub poll
 }
 
 # The major version of the PostgreSQL of the tests.
-sub major { return qx('$BINDIR/pg_config' --version) =~ / (\d+)/ ? $1 : die "pg_config has failed\n"; }
+my $major;
+sub major { return $major //= qx('$BINDIR/pg_config' --version) =~ / (\d+)/ ? $1 : die "pg_config has failed\n"; }
 
 # Is the PostgreSQL of the tests built with ICU?  From 16 on it is unless somebody says no.
 sub has_icu
@@ -745,14 +746,14 @@ sub reuse_databases
 	return;
 }
 
-# What initdb makes is made once for each set of options, with and without the extension, and copied; but no two servers may
+# What initdb makes is made once for each version and set of options, with and without the extension, and copied; but no two servers may
 # have the same system identifier, which stands at the head of pg_control.
 sub make_datadir
 {
 	my ($self, @options) = @_;
 	my @initdb = ('initdb', '-N', '-A', 'trust', '-U', 'postgres', '--no-instructions', '--encoding=UTF8', '--locale=C', @options);
 	return $self->run('initdb', @initdb, '-D', $self->datadir) if $self->{ground} || $self->{bindir};
-	my $made = join '', "$work/initdb", @options, $self->{installed} ? '-installed' : ();
+	my $made = join '', "$work/initdb", PaxosCluster::major(), @options, $self->{installed} ? '-installed' : ();
 	if (!-d $made)
 	{
 		$self->run('initdb', @initdb, '-D', "$self->{dir}/made");
