@@ -108,7 +108,7 @@ like($app->query('ALTER TABLE bird ADD wings int, OWNER TO heir'), qr/42501/, 'i
 gives('ALTER TABLE visit ADD x int, DISABLE TRIGGER fail',
 	"SELECT tgenabled, (SELECT count(*) FROM pg_attribute WHERE attname = 'wings') FROM pg_trigger WHERE tgname = 'fail'",
 	'D|0', 'the others have no effect');
-gives('ALTER TABLE bird DROP id, ADD PRIMARY KEY (code)', "SELECT conname FROM pg_constraint WHERE conrelid = 'bird'::regclass",
+gives('ALTER TABLE bird DROP id, ADD PRIMARY KEY (code)', "SELECT conname FROM pg_constraint WHERE conrelid = 'bird'::regclass AND contype <> 'n'",
 	'bird_pkey', 'a new primary key gets the name of the old one');
 
 $app->query('CREATE INDEX by_code ON bird (code); CREATE UNIQUE INDEX by_legs ON bird (legs); CREATE TABLE shoe (legs int REFERENCES bird (legs))');

@@ -94,6 +94,9 @@ sub define
 	return "CREATE OR REPLACE FUNCTION $name(v varchar) RETURNS text IMMUTABLE LANGUAGE sql $body";
 }
 
+# Since version 17, CREATE INDEX does not search public, so a body that names one of these without its schema needs a clause.
+my $IN_PUBLIC = qr/\b(?<!public\.)(?:letters|short|_s\S*me|_?mood|local_\w+|words|spy|spied_row|counted|since)\b/;
+
 # Returns the name of a table with one row and, if that is expected, an index on a function with this body.
 sub indexed
 {
@@ -101,7 +104,9 @@ sub indexed
 	local $Test::Builder::Level = $Test::Builder::Level + 1;
 	my $table = 't' . ++$number;
 	my $create = "CREATE TABLE $table (v varchar); INSERT INTO $table VALUES ('a'); CREATE INDEX ON $table (f_$table(v))";
-	steps("$name, $body", [ guest => define("f_$table", $body) ], [ postgres => "BEGIN; $create; COMMIT", $expected ]);
+	my $function = define("f_$table", $body);
+	$function =~ s/IMMUTABLE/IMMUTABLE SET search_path = public/ if PaxosCluster::major() >= 17 && $body =~ $IN_PUBLIC;
+	steps("$name, $body", [ guest => $function ], [ postgres => "BEGIN; $create; COMMIT", $expected ]);
 	push @tables, $table if $expected eq $OK;
 	return $table;
 }
@@ -157,6 +162,9 @@ for my $case (
 	steps("an overload for $body", [ guest => define("f_$table", $body) ], [ postgres => "BEGIN; INSERT INTO $table VALUES ('a')" ],
 		[ guest => $ddl, $REJECTED ], [ postgres => 'COMMIT', $OK ]);
 }
+
+$table = indexed('later changes', 'v', $OK);
+steps('a new body finds public without a clause', [ guest => define("f_$table", '_same(v::short)'), $OK ]);
 
 $table = indexed('later changes', q{RETURN (populate_record(NULL::pair, hstore('n', ascii(v)::text))).n}, $OK);
 steps('a domain in a row', [ guest => 'ALTER TYPE pair ADD ATTRIBUTE x spy', $REJECTED ]);

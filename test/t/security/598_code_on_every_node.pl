@@ -50,7 +50,7 @@ is($n1->try($_, %app)->{sqlstate}, '00000', "allowed: $_")
 
 # ---- examining a function executes nothing ----
 
-$n1->sql(q{CREATE FUNCTION bait(int) RETURNS int LANGUAGE sql IMMUTABLE AS $$SELECT $1 + cardinality('{1}'::spied[])$$}, %app);
+$n1->sql(q{CREATE FUNCTION bait(int) RETURNS int LANGUAGE sql IMMUTABLE AS $$SELECT $1 + cardinality('{1}'::public.spied[])$$}, %app);
 $n1->sql('CREATE TABLE baited (id int PRIMARY KEY) USING heap; CREATE INDEX ON baited (bait(id))', %app);
 $n1->fails('ALTER TABLE baited SET ACCESS METHOD paxos', '42501', qr/cannot execute function public.spy/, "a superuser converts a user's table");
 
@@ -79,8 +79,10 @@ $n1->fails('ALTER TABLE mv DISABLE TRIGGER USER', '42809', qr/not supported for 
 $n1->sql(<<'END', %app);
 CREATE FUNCTION folded(text) RETURNS text LANGUAGE sql IMMUTABLE AS 'SELECT unaccent($1)';
 CREATE FUNCTION distance(text) RETURNS real LANGUAGE sql IMMUTABLE AS $$SELECT $1 <-> 'a'::text$$;
-CREATE INDEX ON t (folded(s), distance(s));
 END
+# Since version 17, CREATE INDEX does not search public.
+$n1->sql('ALTER FUNCTION folded SET search_path = public; ALTER FUNCTION distance SET search_path = public', %app) if PaxosCluster::major() >= 17;
+$n1->sql('CREATE INDEX ON t (folded(s), distance(s))', %app);
 $n2->fails("BEGIN; $_; ROLLBACK", '2BP01', qr/uses extension/, $_, %app)
   for 'DROP EXTENSION pg_trgm', "$local DROP EXTENSION unaccent";
 $n2->fails("BEGIN; ALTER EXTENSION citext ADD $_; ROLLBACK", '0A000', qr/ALTER EXTENSION ADD/, "a replicated $_ cannot become a member", %app)
