@@ -72,7 +72,10 @@ CREATE FUNCTION gate.wait() RETURNS event_trigger LANGUAGE plpgsql AS
 CREATE EVENT TRIGGER gate ON ddl_command_end WHEN TAG IN ('$tag') EXECUTE FUNCTION gate.wait();
 ALTER EVENT TRIGGER gate ENABLE ALWAYS;
 END
-	my $owner = $node->session(%app);
+
+	# A node that joins admits only superusers.
+	my $owner = $node->session;
+	$owner->query('SET ROLE app');
 	$source->sql("SELECT paxos_add_member('" . $node->member_conninfo . "', 'two')");
 	$node->poll_sql(q{SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'}, 1);
 	like($owner->query($SWAP), qr/55P03/, "$name: its schema cannot be renamed meanwhile");

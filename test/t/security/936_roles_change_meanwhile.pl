@@ -9,8 +9,9 @@ my ($n1, $n2, $n3) = $c->nodes;
 my %app = (user => 'app');
 $n1->sql($_) for 'SELECT paxos_replicate_database()', 'CREATE EXTENSION hstore', 'GRANT CREATE ON SCHEMA public TO PUBLIC',
   'CREATE ROLE app LOGIN; CREATE ROLE other LOGIN; CREATE ROLE one LOGIN; CREATE ROLE two; CREATE ROLE team',
-  'GRANT team TO app WITH ADMIN OPTION; GRANT team TO other',
+  'GRANT team TO app WITH ADMIN OPTION',
   'CREATE SCHEMA s; GRANT USAGE ON SCHEMA s TO app; GRANT CREATE ON SCHEMA s TO team';
+$n1->sql('GRANT team TO other', %app);    # since version 16, a role revokes only its own grants
 $n1->sql(q{CREATE TYPE single AS (y int); CREATE TABLE s.t (y int PRIMARY KEY, h hstore); INSERT INTO s.t VALUES (1, 'y=>2')}, %app);
 
 my $one = $n2->session(user => 'one');
