@@ -30,7 +30,7 @@ sub is_waited_for
 ok(!is_waited_for('SET LOCAL ROLE mailer; LOCK TABLE paxos.subscription'), 'the keeper does not wait for subscriptions');
 
 # Any role can give itself a gigabyte of settings.
-$node->sql(q{DO $$BEGIN EXECUTE format('ALTER ROLE mailer SET search_path = %spublic', repeat('nowhere, ', 50000)); END$$},
+$node->sql(q{DO $$BEGIN EXECUTE format('ALTER ROLE mailer SET DateStyle = %siso', repeat('iso, ', 90000)); END$$},
 	user => 'mailer');
 my $toast = $node->sql(q{SELECT reltoastrelid::regclass FROM pg_class WHERE relname = 'pg_db_role_setting'});
 ok(!is_waited_for("REINDEX TABLE $toast"), 'the keeper does not read oversized settings');
