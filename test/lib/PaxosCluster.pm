@@ -83,6 +83,9 @@ sub poll
 my $major;
 sub major { return $major //= qx('$BINDIR/pg_config' --version) =~ / (\d+)/ ? $1 : die "pg_config has failed\n"; }
 
+# Options of initdb for a test that edits pages.  From 18 on, checksums are the default.
+sub no_checksums { return [ major() >= 18 ? '--no-data-checksums' : () ]; }
+
 # Is the PostgreSQL of the tests built with ICU?  From 16 on it is unless somebody says no.
 sub has_icu
 {

@@ -11,7 +11,7 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 5);
+my $c = PaxosCluster->new(nodes => 5, initdb => PaxosCluster::no_checksums());
 my $leader = $c->await_followers;
 my ($x, $y, @others) = grep { $_ != $leader } $c->nodes;
 push @others, $leader;

@@ -8,7 +8,7 @@ use PaxosCluster;
 use PaxosFailing qw(await_free);
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 3, conf => "paxos.statement_timeout = '60s'\n");
+my $c = PaxosCluster->new(nodes => 3, initdb => PaxosCluster::no_checksums(), conf => "paxos.statement_timeout = '60s'\n");
 my ($n, undef, $odd) = $c->nodes;
 
 sub pattern { my ($depth) = @_; return "repeat('(?:', $depth) || 'a' || repeat(')', $depth)"; }

@@ -4,7 +4,8 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 4, prepare => sub { my ($n) = @_; $n->conf('paxos.witness = on') if $n->id == 4; });
+my $c = PaxosCluster->new(nodes => 4, initdb => PaxosCluster::no_checksums(),
+	prepare => sub { my ($n) = @_; $n->conf('paxos.witness = on') if $n->id == 4; });
 my ($n1, $n2, $n3) = $c->nodes;
 $n1->sql('SELECT paxos_replicate_database()');
 $n1->sql(<<'END');
@@ -49,15 +50,11 @@ sub damage
 }
 
 # The last row of a page is the first one inserted.  It has 32 bytes; an entry of the index has 16.
-SKIP:
-{
-	skip 'checksums would hide the damage from amcheck', 1 if $n1->sql('SHOW data_checksums') eq 'on';
-	damage($n2, 'item1', 8192 - 32 + 18, pack 'S', 9);    # its number of columns
-	damage($n3, 'item1_pkey', 2 * 8192 - 16 - 16 + 8, pack 'l', 5000);
-	like($n1->sql(q{SELECT node_id, relation, ok, problems FROM paxos_amcheck('item')}),
-		qr/^1\|item1\|t\|\{\}\n2\|item1\|f\|\{"item1: block 0, offset 1: .*\n3\|item1\|f\|\{"item1_pkey: item order invariant violated/,
-		'a damaged row on one node, and a damaged index on another');
-}
+damage($n2, 'item1', 8192 - 32 + 18, pack 'S', 9);    # its number of columns
+damage($n3, 'item1_pkey', 2 * 8192 - 16 - 16 + 8, pack 'l', 5000);
+like($n1->sql(q{SELECT node_id, relation, ok, problems FROM paxos_amcheck('item')}),
+	qr/^1\|item1\|t\|\{\}\n2\|item1\|f\|\{"item1: block 0, offset 1: .*\n3\|item1\|f\|\{"item1_pkey: item order invariant violated/,
+	'a damaged row on one node, and a damaged index on another');
 
 $n3->stop;
 like($n1->sql('SELECT DISTINCT ok IS NULL, left(problems[1], 11) FROM paxos_amcheck() WHERE node_id = 3'), qr/^t\|not checked$/,
