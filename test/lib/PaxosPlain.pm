@@ -86,9 +86,6 @@ sub contents
 	my $file = "$node->{dir}/dump.sql";
 	$node->run('dump', 'pg_dump', '-s', '-N', 'paxos', '-d', $node->conninfo . " dbname=$database", '-f', $file);
 	my @entries = grep { /^-- Name: / && !/^-- Name: .*paxos/ } split /^--\n(?=-- )/m, PaxosCluster::Node::slurp($file);
-
-	# The names that PostgreSQL 18 gives to NOT NULL constraints are not replicated (docs/limits.md).
-	s/ CONSTRAINT \S+(?= NOT NULL)//g for @entries;
 	my $rows = $node->sql(<<'SQL', database => $database);
 SELECT CASE WHEN relispopulated THEN format('SELECT %L, t::text FROM ONLY %1$s t ORDER BY 2', oid::regclass)
   ELSE format('SELECT %L, ''not populated''', oid::regclass) END

@@ -50,9 +50,6 @@ sub entries
 		s/\A.*?^--\n//ms;
 		s/^SET default_table(?:space|_access_method) = .*\n//mg;
 		s/^ALTER TABLE .* CLUSTER ON .*\n//mg;
-
-		# A snapshot does not carry the names that PostgreSQL 18 gives to NOT NULL constraints (docs/limits.md).
-		s/ CONSTRAINT (?:"(?:[^"]|"")*"|\S+)(?= NOT NULL)//g;
 		s/\n\s*\n/\n/g;
 		push @entries,
 		  {

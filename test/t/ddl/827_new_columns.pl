@@ -51,7 +51,7 @@ ALTER TABLE entry DROP d, ADD d int, ADD UNIQUE (id) INCLUDE (d)
 ALTER TABLE entry ADD CONSTRAINT entry_c_check CHECK (b > 1), ALTER c DROP DEFAULT, DROP c
 ALTER TABLE entry DROP b, ADD CHECK (b > 2)
 ALTER TABLE entry DROP id, ADD id int PRIMARY KEY
-SELECT conname, pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'entry'::regclass AND contype <> 'n' ORDER BY 1
+SELECT conname, pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'entry'::regclass ORDER BY 1
 SQL
 PaxosPlain::same_contents($c, 'altered');
 
