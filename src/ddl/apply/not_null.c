@@ -14,7 +14,9 @@
  *
  *		position of the holder, column, valid, no inherit, local, number of parents, name
  *
- * A partition's constraint is left out if it only repeats that of a parent among the holders.
+ * A table can have thousands of children, and a command's size is limited.  So a child's constraint is left out if it only
+ * repeats that of a parent among the holders.  Children that were created on their own have a pattern for that: an entry
+ * with column -1, which says whether their constraints are local, and after which table they are named.
  *
  * Not its business: origins whose PostgreSQL has no such constraints (ddl/apply/not_null_older.c).
  *
@@ -23,6 +25,7 @@
 #include "postgres.h"
 
 #include "catalog/pg_class.h"
+#include "commands/defrem.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/varlena.h"
@@ -36,6 +39,7 @@
 #include "tables/table.h"
 
 #define N_FIELDS 7
+#define PATTERN_COLUMN (-1)
 
 static ObjectAddress *
 table_holder(int64 table_id)
@@ -69,17 +73,14 @@ paxos_not_null_holders(const PaxosDdlOp *op)
 	return holders;
 }
 
-/* The constraints of the holder's parent, if it is a partition of an earlier holder. */
+/* The constraints of the holder's parent, if it has one only, and that is an earlier holder. */
 static List *
 constraints_above(const List *holders, int position)
 {
 	const ObjectAddress *holder = list_nth(holders, position);
-	List *parents =
-		holder->classId == RelationRelationId && get_rel_relispartition(holder->objectId)
-			? paxos_parents(holder->objectId)
-			: NIL;
+	List *parents = holder->classId == RelationRelationId ? paxos_parents(holder->objectId) : NIL;
 
-	for (int i = 0; parents != NIL && i < position; i++)
+	for (int i = 0; list_length(parents) == 1 && i < position; i++)
 	{
 		const ObjectAddress *other = list_nth(holders, i);
 
@@ -89,9 +90,35 @@ constraints_above(const List *holders, int position)
 	return NIL;
 }
 
-/* What the constraint is if it only repeats one of those; or NULL. */
+/* The pattern has no name unless most of a child's constraints are named after it. */
+static PaxosNotNull
+pattern_of(const List *constraints)
+{
+	PaxosNotNull pattern = {.attnum = PATTERN_COLUMN};
+	int n_named = 0;
+	ListCell *lc;
+
+	foreach (lc, constraints)
+	{
+		const PaxosNotNull *constraint = lfirst(lc);
+		char *table = get_rel_name(constraint->relid);
+		char *column = get_attname(constraint->relid, constraint->attnum, true);
+
+		if (table != NULL &&
+			strcmp(constraint->name, makeObjectName(table, column, "not_null")) == 0 &&
+			2 * ++n_named > list_length(constraints))
+		{
+			pattern.name = table;
+			pattern.is_local = constraint->is_local;
+			break;
+		}
+	}
+	return pattern;
+}
+
+/* What the constraint is if it only repeats one of those above; or NULL. */
 static PaxosNotNull *
-repetition(const List *above, const PaxosNotNull *constraint)
+repetition(const List *above, const PaxosNotNull *pattern, const PaxosNotNull *constraint)
 {
 	char *column = above != NIL ? get_attname(constraint->relid, constraint->attnum, true) : NULL;
 	AttrNumber attnum;
@@ -113,7 +140,10 @@ repetition(const List *above, const PaxosNotNull *constraint)
 								   .attnum = constraint->attnum,
 								   .name = parents->name,
 								   .is_valid = parents->is_valid,
+								   .is_local = pattern->is_local,
 								   .n_parents = 1};
+		if (pattern->name != NULL)
+			repeated->name = makeObjectName(pattern->name, column, "not_null");
 		return repeated;
 	}
 	return NULL;
@@ -150,11 +180,14 @@ paxos_not_null_describe(const PaxosDdlOp *op)
 		List *constraints = paxos_not_nulls(lfirst(lh));
 		List *above =
 			constraints != NIL ? constraints_above(holders, foreach_current_index(lh)) : NIL;
+		PaxosNotNull pattern = pattern_of(above != NIL ? constraints : NIL);
 
+		if (pattern.name != NULL)
+			appendStringInfo(&out, ",%d,%s", foreach_current_index(lh), fields_of(&pattern));
 		foreach (lc, constraints)
 		{
 			PaxosNotNull *constraint = lfirst(lc);
-			const PaxosNotNull *repeated = repetition(above, constraint);
+			const PaxosNotNull *repeated = repetition(above, &pattern, constraint);
 
 			/* Any other statement could then fail, although its trial has not. */
 			if (op->kind == PAXOS_DDL_NOTE)
@@ -217,13 +250,15 @@ adopt(const PaxosDdlOp *op, const char *option)
 	foreach (lh, holders)
 	{
 		List *above = constraints_above(holders, foreach_current_index(lh));
+		PaxosNotNull pattern = {.attnum = PATTERN_COLUMN};
 
+		(void) read_fields(fields, &next, foreach_current_index(lh), &pattern);
 		foreach (lc, paxos_not_nulls(lfirst(lh)))
 		{
 			PaxosNotNull *wanted = lfirst(lc);
 
 			if (!read_fields(fields, &next, foreach_current_index(lh), wanted))
-				wanted = repetition(above, wanted);
+				wanted = repetition(above, &pattern, wanted);
 			if (wanted != NULL)
 				paxos_not_null_store(wanted);
 		}

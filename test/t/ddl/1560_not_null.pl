@@ -136,4 +136,13 @@ for my $sql ('CREATE TABLE v (a int NOT NULL, b int, c int)', 'ALTER TABLE v ALT
 	PaxosNotNull::like_plain($c, "beside local namesakes, $sql");
 }
 like($n1->sql(q{SELECT paxos_table_definition('item')}), qr/CONSTRAINT described NOT NULL note NOT VALID/, 'paxos_table_definition()');
+
+# Listed one by one, the constraints of these children would not fit into a command.
+my $columns = join ', ', map { "value_${_}_of_the_measurement int NOT NULL" } 1 .. 100;
+$n1->sql("CREATE TABLE wide ($columns) PARTITION BY LIST (value_1_of_the_measurement)");
+$n1->sql(join '', (map { "CREATE TABLE measurements_of_the_day_$_ ($columns);" } 1 .. 75),
+	(map { "ALTER TABLE wide ATTACH PARTITION measurements_of_the_day_$_ FOR VALUES IN ($_);" } 1 .. 75));
+$n1->sql('ALTER TABLE wide ADD remark text');
+is($c->same_everywhere(q{SELECT count(*) FROM pg_constraint WHERE conname ~ '^measurements_of'}, 'many partitions with names of their own'),
+	7500, '... keep them');
 done_testing;
