@@ -11,6 +11,7 @@
  *
  * A command must not fail here because of constraints that its trial has not seen.  They give way to the names that it
  * uses.  And older servers let a child drop its parent's NOT NULL, while SET and DROP NOT NULL reach all children.
+ * They also accept ONLY in more statements that make a parent's column NOT NULL.
  *
  * No state; all of it is part of the caller's transaction.
  */
@@ -202,28 +203,29 @@ paxos_not_null_is_unnamed(Oid relid, const char *definition)
 
 typedef struct Change
 {
-	List *tables;  /* the table and those below it */
+	Oid table;
+	List *tables;  /* the table and those below it; NIL for partitions, which have no exceptions */
 	bool recurses; /* without ONLY */
 	List *set;     /* names of columns, as String * */
 	List *dropped;
 } Change;
 
-/* Partitions follow the same rules in all versions. */
 static Change
 change_of(const PaxosDdlOp *op, const List *holders)
 {
 	bool alters = op->kind == PAXOS_DDL_ALTER || op->kind == PAXOS_DDL_ALTER_KEYS;
 	Oid table = alters && holders != NIL ? paxos_table_relid(op->table_ids[0]) : InvalidOid;
-	Change change = {0};
+	Change change = {.table = table};
 	AlterTableStmt *stmt;
 	ListCell *lc;
 
-	if (get_rel_relkind(table) != RELKIND_RELATION || get_rel_relispartition(table))
+	if (!OidIsValid(table))
 		return change;
 	stmt = (AlterTableStmt *) first_statement(op->sql);
 	if (!IsA(stmt, AlterTableStmt))
 		return change;
-	change.tables = find_all_inheritors(table, NoLock, NULL);
+	if (get_rel_relkind(table) == RELKIND_RELATION && !get_rel_relispartition(table))
+		change.tables = find_all_inheritors(table, NoLock, NULL);
 	change.recurses = stmt->relation->inh;
 	foreach (lc, stmt->cmds)
 	{
@@ -240,13 +242,34 @@ change_of(const PaxosDdlOp *op, const List *holders)
 	return change;
 }
 
+/* With ONLY, unless the table is partitioned. */
 static void
 alter_only(Oid relid, const char *column, const char *action)
 {
-	char *sql = psprintf("ALTER TABLE ONLY %s ALTER COLUMN %s %s NOT NULL",
+	char *sql = psprintf("ALTER TABLE %s%s ALTER COLUMN %s %s NOT NULL",
+						 get_rel_relkind(relid) == RELKIND_PARTITIONED_TABLE ? "" : "ONLY ",
 						 paxos_qualified_name(relid), quote_identifier(column), action);
 
 	paxos_ddl_run_statement(paxos_ddl_parse_one(sql, T_AlterTableStmt), sql);
+}
+
+/*
+ * With ONLY, PostgreSQL 18 gives a parent no new constraint for a primary key that its children lack, and none at all for
+ * SET NOT NULL if it is partitioned.  The origin has seen that all partitions have it.
+ */
+static void
+prepare_parent(const Change *change)
+{
+	ListCell *lc;
+
+	if (change->recurses || change->set == NIL ||
+		find_inheritance_children(change->table, NoLock) == NIL)
+		return;
+	foreach (lc, change->set)
+	{
+		if (constraint_on(change->table, strVal(lfirst(lc))) == NULL)
+			alter_only(change->table, strVal(lfirst(lc)), "SET");
+	}
 }
 
 /* DROP NOT NULL needs a constraint that concerns no other table, and SET NOT NULL one that can be inherited. */
@@ -278,6 +301,7 @@ paxos_not_null_prepare_older(const PaxosDdlOp *op, const List *holders)
 	Change change = change_of(op, holders);
 	ListCell *lc;
 
+	prepare_parent(&change);
 	foreach (lc, holders)
 		make_way(lfirst(lc), op->sql);
 	foreach (lc, change.tables)

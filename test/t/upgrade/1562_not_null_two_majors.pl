@@ -46,6 +46,12 @@ ALTER TABLE parent ALTER d DROP NOT NULL;
 ALTER TABLE log ADD CONSTRAINT log_day_not_null CHECK (day > 0);
 CREATE TABLE log_2 PARTITION OF log FOR VALUES IN (2);
 ALTER DOMAIN old_code RENAME TO code;
+ALTER TABLE parent ADD k int;
+ALTER TABLE ONLY parent ADD PRIMARY KEY (k);
+ALTER TABLE log ADD hour int;
+ALTER TABLE log_1 ALTER hour SET NOT NULL;
+ALTER TABLE log_2 ALTER hour SET NOT NULL;
+ALTER TABLE ONLY log ALTER hour SET NOT NULL;
 SQL
 my $late = join_cluster();
 $c->same_everywhere(q{SELECT attrelid::regclass::text, attname FROM pg_attribute JOIN paxos.tables ON relid = attrelid WHERE attnotnull ORDER BY 1, 2},
@@ -61,11 +67,15 @@ grandchild parent_b_not_null NOT NULL b 1
 grandchild parent_id_not_null NOT NULL id 1
 grandchild parent_z_not_null NOT NULL z 1
 log log_day_not_null1 NOT NULL day local
+log log_hour_not_null NOT NULL hour local
 log_1 log_day_not_null1 NOT NULL day 1
+log_1 log_hour_not_null NOT NULL hour 1
 log_2 log_day_not_null1 NOT NULL day 1
+log_2 log_hour_not_null NOT NULL hour 1
 parent parent_b_not_null NOT NULL b local
 parent parent_c_not_null NOT NULL c NO INHERIT local
 parent parent_id_not_null NOT NULL id local
+parent parent_k_not_null NOT NULL k NO INHERIT local
 parent parent_z_not_null NOT NULL z local
 TEXT
 is_deeply(PaxosNotNull::listing($early), \@expected, 'the constraints of a node that has applied the commands');
