@@ -30,7 +30,7 @@ for my $routine (qw(accept_slots forward_batches))
 $c->await_followers;
 
 # ---- by hand: a Forward without batches, and a heartbeat on no stream.  Neither changes anything. ----
-my $sender = pack 'H32 N2', $node->sql('SELECT cluster_id FROM paxos.node') =~ tr/-//dr, 3, $other->id;
+my $sender = pack 'H32 N2', $node->sql('SELECT cluster_id FROM paxos.node') =~ tr/-//dr, $PaxosCluster::PROTOCOL, $other->id;
 my %forward = (sql => 'SELECT paxos.forward_batches($1)', argument => $sender . pack 'q>4 C N', 1, (0) x 5);
 my %accept = (sql => 'CALL paxos.accept_slots($1)', argument => $sender . pack 'q>10 C N', 65_536 + $other->id, 1, 1, (0) x 9);
 my $name = 'x' x 19;    # a marked Forward has 128 bytes then

@@ -72,7 +72,7 @@ leave_two();
 my $first = write_to_journal(3);
 $x->poll_sql("SELECT chosen = $first + 2 FROM paxos.status");
 my $cluster = $x->sql('SELECT cluster_id FROM paxos.status');
-is($x->sql("SELECT string_agg((slot - $first)::text, ' ') FROM paxos.fetch('$cluster', 4, ${\$away->id}, $first - 2, $first + 9, 100000)"),
+is($x->sql("SELECT string_agg((slot - $first)::text, ' ') FROM paxos.fetch('$cluster', $PaxosCluster::PROTOCOL, ${\$away->id}, $first - 2, $first + 9, 100000)"),
 	'-2 -1 0 1 2', 'a member fetches from table and journal at once');
 
 $_->kill9 for $leader, $x;

@@ -148,7 +148,7 @@ is_well($x, 'without them');
 
 # Of a connection between nodes they are taken, whatever its role has.
 $x->sql("ALTER ROLE node SET zero_damaged_pages = on");
-is($x->sql("SELECT count(*) FROM paxos.pre_vote('$cluster', 4, 1, 0); SHOW zero_damaged_pages", user => 'node') =~ s/.*\n//r, 'off', 'a connection between nodes goes without them');
+is($x->sql("SELECT count(*) FROM paxos.pre_vote('$cluster', $PaxosCluster::PROTOCOL, 1, 0); SHOW zero_damaged_pages", user => 'node') =~ s/.*\n//r, 'off', 'a connection between nodes goes without them');
 $x->sql("ALTER ROLE node RESET zero_damaged_pages");
 
 # --- A plain file copy, put back later. ----------------------------------------
