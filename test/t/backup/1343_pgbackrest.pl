@@ -1,4 +1,5 @@
 # One node's pgBackRest backup grows into a new cluster on other servers, with the commands of docs/recovery.md.
+# Needs the system's PostgreSQL.
 use strict;
 use warnings;
 use PaxosCtl;
