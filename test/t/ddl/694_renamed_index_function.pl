@@ -14,10 +14,12 @@ CREATE TYPE single AS (b int);
 CREATE FUNCTION field(a$1 single, b int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT A$1.b';
 CREATE FUNCTION one.helper(int) RETURNS int IMMUTABLE RETURN $1;
 CREATE FUNCTION two.helper(int) RETURNS int IMMUTABLE RETURN 0;
-CREATE FUNCTION one.caller(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT helper($1) + 0 * one.helper(0) * two.helper(0)';
+CREATE FUNCTION one.caller(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT $1';
 CREATE TABLE t (id int, x single, y int);
 CREATE UNIQUE INDEX of_field ON t (field(x, y));
 CREATE UNIQUE INDEX ON t (caller(id));
+-- Since version 17, CREATE INDEX would not find this helper.
+CREATE OR REPLACE FUNCTION one.caller(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT helper($1) + 0 * one.helper(0) * two.helper(0)';
 INSERT INTO t VALUES (1, '(1)', 5), (2, '(2)', 5);
 SQL
 is($n->try($_)->{sqlstate}, '23505', $_) for 'ALTER FUNCTION field RENAME TO a$1', 'ALTER FUNCTION one.caller SET SCHEMA two';
