@@ -25,8 +25,8 @@ sub convert_during
 {
 	my ($t, $command) = @_;
 	$n->sql(
-		"CREATE TABLE $t (id serial PRIMARY KEY, v text); CREATE INDEX ${t}_v ON $t (v);
-		GRANT INSERT, SELECT (v) ON $t TO reader; GRANT USAGE ON ${t}_id_seq TO reader");
+		"CREATE TABLE $t (id serial PRIMARY KEY, v text, n serial); CREATE INDEX ${t}_v ON $t (v);
+		GRANT INSERT, SELECT (v) ON $t TO reader; GRANT USAGE ON ${t}_id_seq, ${t}_n_seq TO reader");
 	$first->query("BEGIN; $command");
 	begin_statement($converter, "ALTER TABLE $t SET ACCESS METHOD paxos");
 }
@@ -69,7 +69,7 @@ for (
 	[ m => 'ALTER INDEX m_v SET (fillfactor = 50)', q{reloptions IS NOT NULL FROM pg_class WHERE relname = 'm_v'} ])
 {
 	my ($t, $command, $changed) = @$_;
-	convert_during($t, "REVOKE SELECT (v) ON $t FROM reader");
+	convert_during($t, "REVOKE USAGE ON ${t}_n_seq FROM reader");    # leaves the table unlocked, also on PostgreSQL 18
 	begin_statement($second, $command);
 	is(finish(), '', "$command: the table is converted");
 	like($second->answer, qr/ERROR/, 'the command fails');

@@ -16,7 +16,7 @@ SQL
 for (
 	[ 'ALTER INDEX t_pkey RENAME TO ck', '42710', qr/constraint "ck" for relation "t" already exists/ ],
 	[ 'ALTER TABLE t_pkey RENAME TO ct', '42710', qr/constraint "ct" for relation "t" already exists/ ],
-	[ 'ALTER TABLE t VALIDATE CONSTRAINT ct', '42809', qr/not a foreign key or check constraint/ ],
+	[ 'ALTER TABLE t VALIDATE CONSTRAINT ct', '42809', qr/not a foreign key or check constraint|cannot validate constraint "ct"/ ],
 	[ 'ALTER TABLE t ADD UNIQUE USING INDEX fk', '23505', qr/pg_constraint/ ])
 {
 	my ($sql, $sqlstate, $message) = @$_;
