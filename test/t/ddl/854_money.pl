@@ -7,14 +7,11 @@ use PaxosCluster;
 use PaxosSchema;
 use Test::More;
 
-# A locale with another decimal point, and one without decimals.
+# A locale with another decimal point, and one without decimals.  PostgreSQL 18 needs all their categories.
 my $locales = tempdir(CLEANUP => 1);
 for my $name ('de_DE', 'is_IS')
 {
-	open my $source, '>', "$locales/source" or die "$locales/source: $!\n";
-	print $source qq{LC_MONETARY\ncopy "$name"\nEND LC_MONETARY\n};
-	close $source;
-	system "localedef -c -f UTF-8 -i $locales/source $locales/$name.UTF-8 2>/dev/null";
+	system "localedef -c -f UTF-8 -i $name $locales/$name.UTF-8 2>/dev/null";
 	plan skip_all => "localedef cannot build $name" if !-s "$locales/$name.UTF-8/LC_MONETARY";
 }
 local $ENV{LOCPATH} = $locales;
