@@ -111,6 +111,7 @@ static const Setting settings[] = {
 	{"paxos.transparent_reads", WORKERS | GIVEN, "off"},
 	{"paxos.sequences", WORKERS | GIVEN, "interleaved"},
 	{"paxos.report_read_only", AS_IT_IS, "nodes do not ask"},
+	{"paxos.closed", AS_IT_IS, "it admits workers and nodes"},
 	{"paxos.advisory_lock_upgrade", AS_IT_IS, "for users' triggers"},
 	{"paxos.fence", WORKERS | GIVEN, ""},
 	{"paxos.session_token", WORKERS | GIVEN, ""},
