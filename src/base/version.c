@@ -195,6 +195,18 @@ paxos_all_run_postgres(int major)
 	return oldest_postgres(&node, &all_known) >= major && all_known;
 }
 
+bool
+paxos_only_others_run_postgres(int major)
+{
+	bool found = false;
+
+	LWLockAcquire(paxos_proposer_lock, LW_SHARED);
+	for (int i = 0; i < paxos_shared->n_peers; i++)
+		found |= paxos_shared->peers[i].postgres >= major;
+	LWLockRelease(paxos_proposer_lock);
+	return found && PG_VERSION_NUM / 10000 < major;
+}
+
 /* Who has not been reached is not asked, as with everything that a statement needs (ddl/origin/members.c). */
 void
 paxos_version_require_oldest(void)

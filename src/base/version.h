@@ -76,6 +76,9 @@ extern void paxos_version_require_oldest(void);
 /* Is every member known to run this major version of PostgreSQL, or a later one? */
 extern bool paxos_all_run_postgres(int major);
 
+/* Does this node run an earlier major version of PostgreSQL, and a member this one or a later one? */
+extern bool paxos_only_others_run_postgres(int major);
+
 /* Error for a peer that speaks or wants a version this node does not. */
 extern void paxos_version_refuse(int version);
 

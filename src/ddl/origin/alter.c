@@ -401,6 +401,34 @@ switches_no_trigger(Oid table, const AlterTableStmt *stmt)
 }
 
 static bool
+needs_not_null_of_children(const AlterTableCmd *cmd)
+{
+	const Constraint *key = cmd->subtype == AT_AddConstraint ? (Constraint *) cmd->def : NULL;
+
+	return cmd->subtype == AT_AddInherit ||
+		   (key != NULL && key->contype == CONSTR_PRIMARY && key->indexname != NULL);
+}
+
+/* PostgreSQL 18 rejects these if a child lacks a NOT NULL of its parent, which earlier versions allow. */
+static void
+check_beside_newer_members(const AlterTableStmt *stmt, Oid table)
+{
+	ListCell *lc;
+
+	foreach (lc, stmt->cmds)
+	{
+		if (needs_not_null_of_children(lfirst(lc)) && paxos_only_others_run_postgres(18) &&
+			find_inheritance_children(table, NoLock) != NIL)
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg(
+					 "cannot make this change to a table with children while only some members run PostgreSQL 18"),
+				 errhint("Upgrade all members first.")));
+	}
+}
+
+static bool
 alter_table(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 {
 	AlterTableCmd *first = linitial_node(AlterTableCmd, stmt->cmds);
@@ -412,6 +440,7 @@ alter_table(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 
 	if (!paxos_alter_begin(&s, u, table, table, "ALTER TABLE on a consensus table"))
 		return false;
+	check_beside_newer_members(stmt, table);
 	if (first->subtype == AT_AttachPartition || first->subtype == AT_DetachPartition)
 		return paxos_partition_alter(&s, stmt);
 	if (first->subtype == AT_AddInherit || first->subtype == AT_DropInherit)

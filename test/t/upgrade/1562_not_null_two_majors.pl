@@ -53,6 +53,7 @@ ALTER TABLE log_1 ALTER hour SET NOT NULL;
 ALTER TABLE log_2 ALTER hour SET NOT NULL;
 ALTER TABLE ONLY log ALTER hour SET NOT NULL;
 SQL
+$first->fails("ALTER TABLE child $_", '55000', qr/only some members/, "$_ waits for the upgrade") for 'INHERIT log', 'ADD PRIMARY KEY USING INDEX i';
 my $late = join_cluster();
 $c->same_everywhere(q{SELECT attrelid::regclass::text, attname FROM pg_attribute JOIN paxos.tables ON relid = attrelid WHERE attnotnull ORDER BY 1, 2},
 	'the same columns are NOT NULL');
