@@ -6,9 +6,12 @@ use Test::More;
 
 my $c = PaxosCluster->new(nodes => 1, form => 0);
 my ($node) = $c->nodes;
-my $script = <<'SQL';
+
+# PostgreSQL 18 looks up a function in SQL again for each call.
+my $body = PaxosCluster::major() >= 18 ? q{internal AS 'int4abs'} : q{sql AS 'SELECT 1'};
+my $script = <<"SQL";
 BEGIN;
-CREATE FUNCTION f(int) RETURNS int LANGUAGE sql SECURITY DEFINER AS 'SELECT 1';
+CREATE FUNCTION f(int) RETURNS int SECURITY DEFINER LANGUAGE $body;
 DECLARE c CURSOR FOR SELECT f(1) FROM generate_series(1, 3);
 FETCH c;
 DROP FUNCTION f;
