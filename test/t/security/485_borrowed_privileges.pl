@@ -84,8 +84,8 @@ $_->sql('CREATE SEQUENCE closed') for $c->nodes;
 $_->sql(<<'END', %app) for $c->nodes;
 CREATE DOMAIN planted AS int CHECK (current_user = 'app' OR nextval('public.closed') > 0);
 ALTER EXTENSION citext ADD DOMAIN planted;
-ALTER EXTENSION citext ADD TYPE _planted;
 END
+$_->sql('ALTER EXTENSION citext ADD TYPE _planted', %app) for PaxosCluster::major() < 17 ? $c->nodes : ();    # later ones have added it
 my $constant = "'{1}'::planted[] IS NOT NULL";
 is($n1->try($all . $_, %app)->{sqlstate}, '0A000', "refused: $_") for
   "CREATE POLICY p ON warm USING ($constant)",
