@@ -43,7 +43,8 @@ is($n2->sql(q{SELECT rolconnlimit FROM pg_roles WHERE rolname = 'victim'}), 5, '
 
 # ---- settings that no command could carry ----
 
-my $LARGE = q{SELECT set_config('search_path', repeat('x', 2000000), false) IS NULL; ALTER ROLE app SET search_path FROM CURRENT};
+# The session does not keep the value, which PostgreSQL 18 would report to a client that cannot take it.
+my $LARGE = q{DO $$BEGIN PERFORM set_config('search_path', repeat('x', 2000000), true); ALTER ROLE app SET search_path FROM CURRENT; END$$};
 my $SETTINGS = q{SELECT left(rolconfig::text, 40) FROM pg_roles WHERE rolname = 'app'};
 $n2->sql($LARGE, database => 'template1', options => '-c paxos.ddl=tables', user => 'app');
 $n1->sql(q{ALTER ROLE app SET work_mem = '3MB'}, user => 'app');
