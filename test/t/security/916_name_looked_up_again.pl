@@ -35,8 +35,12 @@ like(redirected('zone_files', $_), qr/written by paxos_ext only/, $_) for q{COPY
 like(redirected('lock', 'TRUNCATE lock'), qr/ERROR.*paxos\.lock/, 'the locks of other roles stay');
 
 my $refused = qr/could not serialize access due to concurrent DDL/;
+
+# From PostgreSQL 17 on, this clause calls the object access hook, which refuses it earlier.
+like(redirected('t', $_), PaxosCluster::major() < 17 ? $refused : qr/ERROR.*not supported on consensus table "t"/, $_)
+  for 'ALTER TABLE t ENABLE ROW LEVEL SECURITY';
 like(redirected('t', $_), $refused, $_)
-  for map({ "ALTER TABLE t $_" } 'ENABLE ROW LEVEL SECURITY', 'REPLICA IDENTITY FULL', 'INHERIT plain', 'ADD COLUMN more int'),
+  for map({ "ALTER TABLE t $_" } 'REPLICA IDENTITY FULL', 'INHERIT plain', 'ADD COLUMN more int'),
   'ALTER TABLE parted ATTACH PARTITION t FOR VALUES IN (1)';
 like(redirected('t', 'ALTER TABLE plain INHERIT t'), qr/ERROR/, 'it gets no local child');
 like(redirected('p', 'ALTER TABLE p DETACH PARTITION p1 CONCURRENTLY'), $refused, 'a statement that commits on its way');
