@@ -481,6 +481,14 @@ parse(const char *sql)
 	return linitial_node(RawStmt, paxos_parse_command_text(sql))->stmt;
 }
 
+static bool
+is_about_foreign_key(Node *stmt)
+{
+	return paxos_adds_foreign_key(stmt) ||
+		   (IsA(stmt, AlterTableStmt) &&
+			PaxosAltersEnforcement(linitial_node(AlterTableCmd, ((AlterTableStmt *) stmt)->cmds)));
+}
+
 static void
 describe_statements(void *arg)
 {
@@ -496,7 +504,7 @@ describe_statements(void *arg)
 
 		if (*sql == '\0')
 			statements = &table->afterwards;
-		else if (paxos_adds_foreign_key(parse(sql)))
+		else if (is_about_foreign_key(parse(sql)))
 			table->foreign_keys = lappend(table->foreign_keys, sql);
 		else
 			*statements = lappend(*statements, sql);

@@ -536,14 +536,26 @@ static const char *const keys_query =
 	"  WHERE p.pass <> 4 OR NOT EXISTS (SELECT FROM pg_attrdef a JOIN pg_depend d"
 	"   ON (d.classid, d.objid, d.refclassid) = (a.tableoid, a.oid, 'pg_class'::regclass)"
 	"   WHERE (a.adrelid, a.adnum) = (t.relid, p.place) AND d.refobjid = ANY ($2))"
-	/* Those of partitions come first, so that they keep their names when the parent's adopts them. */
-	" UNION ALL SELECT 1, row_number() OVER (ORDER BY t.level DESC, c.oid),"
-	"  format('ALTER TABLE %s ADD " PAXOS_INDEX_NOTE " %I %s', c.conrelid::regclass,"
-	"  (SELECT encode(convert_to(relname::text, getdatabaseencoding()), 'hex') FROM pg_class WHERE oid = c.conindid),"
-	"  c.conname, pg_get_constraintdef(c.oid)) AS statement"
+	/*
+	 * The keys of partitions come before that of their parent, so that they keep their names when it adopts them.  It must
+	 * find no other key to adopt, so each key is complete before the next, and those of higher tables come first.
+	 */
+	" UNION ALL SELECT f.part, row_number() OVER (ORDER BY t.level - root.steps, root.oid, t.level DESC, c.oid), f.statement"
 	"  FROM (TABLE t UNION SELECT oid, 0 FROM pg_class WHERE oid = $1 AND NOT relispartition) t"
-	"  JOIN pg_constraint c ON c.conrelid = t.relid AND c.contype = 'f' WHERE NOT EXISTS"
-	"  (SELECT FROM pg_constraint p WHERE p.oid = c.conparentid AND p.conrelid = c.conrelid)"
+	"  JOIN pg_constraint c ON c.conrelid = t.relid AND c.contype = 'f',"
+	"  LATERAL (WITH RECURSIVE up(oid, parent) AS (SELECT c.oid, c.conparentid"
+	"    UNION ALL SELECT p.oid, p.conparentid FROM up JOIN pg_constraint p ON p.oid = up.parent)"
+	"   SELECT max(oid) FILTER (WHERE parent = 0) AS oid, count(*) AS steps FROM up) root,"
+	/* PostgreSQL rejects a key if a partition has a like one of the other kind.  So NOT ENFORCED comes when all are there. */
+	"  pg_get_constraintdef(c.oid) def, LATERAL (SELECT CASE WHEN EXISTS (TABLE t)"
+	"   THEN regexp_replace(def, ' NOT ENFORCED$', ' NOT VALID') ELSE def END) d(added),"
+	"  LATERAL (SELECT 1, format('ALTER TABLE %s ADD " PAXOS_INDEX_NOTE
+	" %I %s', c.conrelid::regclass,"
+	"    (SELECT encode(convert_to(relname::text, getdatabaseencoding()), 'hex') FROM pg_class WHERE oid = c.conindid),"
+	"    c.conname, added)"
+	"   UNION ALL SELECT 2, format('ALTER TABLE %s ALTER CONSTRAINT %I NOT ENFORCED', c.conrelid::regclass, c.conname)"
+	"    WHERE added <> def AND c.conparentid = 0) f(part, statement)"
+	"  WHERE NOT EXISTS (SELECT FROM pg_constraint p WHERE p.oid = c.conparentid AND p.conrelid = c.conrelid)"
 	" ) s ORDER BY s.part, s.oid";
 
 static const char *const trigger_functions_query =
