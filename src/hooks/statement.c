@@ -629,6 +629,24 @@ tables_named(List *relations)
 	return tables;
 }
 
+static List *
+tables_with_children(List *relations)
+{
+	List *tables = NIL;
+	ListCell *lc;
+
+	foreach (lc, relations)
+	{
+		Oid table = owner_of_name(lfirst(lc));
+
+		if (OidIsValid(table))
+			tables = list_concat(tables, lfirst_node(RangeVar, lc)->inh
+											 ? find_all_inheritors(table, NoLock, NULL)
+											 : list_make1_oid(table));
+	}
+	return tables;
+}
+
 /*
  * A partitioned table is told by no trigger, but may own the sequence of its partitions.  PostgreSQL has looked up
  * the names by itself, and can have checked the privileges of other tables, so those of 'role' are checked again.
@@ -679,6 +697,8 @@ truncate_tables(PaxosUtility *u, TruncateStmt *stmt)
 	}
 	paxos_lock_for_truncate(stmt);
 	tables = tables_named(stmt->relations); /* now, because a trigger can change the search path */
+	if (stmt->behavior == DROP_RESTRICT)
+		paxos_own_triggers_hide_from_truncate(tables_with_children(stmt->relations));
 	before = paxos_writeset_restarts(stmt->restart_seqs);
 	paxos_truncating++;
 	PG_TRY();

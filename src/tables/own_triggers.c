@@ -10,15 +10,22 @@
  */
 #include "postgres.h"
 
+#include "access/htup_details.h"
 #include "access/table.h"
 #include "access/tableam.h"
 #include "access/xact.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_constraint.h"
 #include "catalog/pg_trigger.h"
 #include "commands/trigger.h"
+#include "miscadmin.h"
+#include "utils/acl.h"
+#include "utils/inval.h"
 #include "utils/rel.h"
 
+#include "base/compat.h"
 #include "ddl/catalog/matview.h"
+#include "tables/foreign_key.h"
 #include "tables/own_triggers.h"
 #include "tables/table.h"
 
@@ -199,4 +206,80 @@ paxos_backstop_spare(TriggerDesc *triggers)
 	triggers->trig_insert_before_row = TRIGGER_FOR_INSERT(others) != 0;
 	triggers->trig_update_before_row = TRIGGER_FOR_UPDATE(others) != 0;
 	triggers->trig_delete_before_row = TRIGGER_FOR_DELETE(others) != 0;
+}
+
+/* ------------------------------------------------------------------
+ * TRUNCATE
+ * ------------------------------------------------------------------
+ */
+
+static bool
+has_unenforced_key_from_outside(const List *tables)
+{
+	ListCell *lt;
+	ListCell *lk;
+
+	foreach (lt, tables)
+	{
+		foreach (lk, paxos_fkey_at(lfirst_oid(lt), false))
+		{
+			const FormData_pg_constraint *key =
+				(Form_pg_constraint) GETSTRUCT((HeapTuple) lfirst(lk));
+
+			if (!PaxosEnforced(key) && !list_member_oid(tables, key->conrelid))
+				return true;
+		}
+	}
+	return false;
+}
+
+static bool
+has_only_own(const TriggerDesc *triggers)
+{
+	for (int i = 0; triggers != NULL && i < triggers->numtriggers; i++)
+	{
+		if (!is_called(&triggers->triggers[i], "paxos_"))
+			return false;
+	}
+	return true;
+}
+
+/*
+ * TRUNCATE looks for foreign keys only to tables with relhastriggers, and a key that is NOT ENFORCED has no triggers.  So
+ * the flag is cleared in this session's cache entry.  The triggers still fire.  If the entry is rebuilt too early, the
+ * statement is rejected.
+ */
+void
+paxos_own_triggers_hide_from_truncate(const List *tables)
+{
+	List *locked = NIL;
+	ListCell *lc;
+
+	foreach (lc, has_unenforced_key_from_outside(tables) ? tables : NIL)
+	{
+		Oid relid = lfirst_oid(lc);
+		Relation rel = pg_class_aclcheck(relid, GetUserId(), ACL_TRUNCATE) == ACLCHECK_OK
+						   ? try_table_open(relid, AccessExclusiveLock)
+						   : NULL;
+
+		if (rel == NULL)
+			continue;
+		CacheInvalidateRelcache(rel);
+		table_close(rel, NoLock);
+		locked = lappend_oid(locked, relid);
+	}
+	if (locked == NIL)
+		return;
+
+	/* A rollback repeats the invalidations of earlier commands, which restores the flags. */
+	(void) GetCurrentCommandId(true);
+	CommandCounterIncrement();
+	foreach (lc, locked)
+	{
+		Relation rel = table_open(lfirst_oid(lc), NoLock);
+
+		if (has_only_own(rel->trigdesc))
+			rel->rd_rel->relhastriggers = false;
+		table_close(rel, NoLock);
+	}
 }

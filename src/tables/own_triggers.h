@@ -5,6 +5,7 @@
 #ifndef PAXOS_TABLES_OWN_TRIGGERS_H
 #define PAXOS_TABLES_OWN_TRIGGERS_H
 
+#include "nodes/pg_list.h"
 #include "utils/reltrigger.h"
 
 /* The backstop on a consensus table: internal BEFORE triggers, ENABLE ALWAYS. */
@@ -27,6 +28,9 @@ extern int16 paxos_events_with_when(const TriggerDesc *triggers);
 /* Does the table have that trigger, enabled always?  'triggers' may be NULL. */
 extern bool paxos_has_backstop(const TriggerDesc *triggers);
 extern bool paxos_has_capture_trigger(const TriggerDesc *triggers);
+
+/* Before TRUNCATE of these tables: our triggers must not make a key that is NOT ENFORCED an obstacle.  May lock them. */
+extern void paxos_own_triggers_hide_from_truncate(const List *tables);
 
 /* PostgreSQL adds a number to the name. */
 #define PAXOS_CAPTURE_TRIGGER "paxos_capture_row"

@@ -12,6 +12,9 @@ CREATE TABLE rate (id int PRIMARY KEY);
 CREATE TABLE line (id int PRIMARY KEY CHECK (id > 5) NOT ENFORCED, rate int CONSTRAINT fk REFERENCES rate NOT ENFORCED);
 INSERT INTO rate VALUES (1), (2);
 INSERT INTO line VALUES (1, 1), (2, 9);
+CREATE TABLE toll (n int, rate int CONSTRAINT due REFERENCES rate) PARTITION BY LIST (n);
+CREATE TABLE toll_1 PARTITION OF toll DEFAULT;
+ALTER TABLE toll_1 ADD CONSTRAINT besides FOREIGN KEY (rate) REFERENCES rate NOT ENFORCED;
 SQL
 my ($n1, $n2, $n3) = $c->nodes;
 
@@ -58,6 +61,32 @@ ALTER TABLE seat ADD CONSTRAINT later FOREIGN KEY (n) REFERENCES hall NOT VALID
 ALTER TABLE seat VALIDATE CONSTRAINT later
 ALTER TABLE seat_1 VALIDATE CONSTRAINT later
 ALTER TABLE seat ADD CONSTRAINT open FOREIGN KEY (rate) REFERENCES hall NOT VALID
+SQL
+
+# A snapshot must not confuse them.
+PaxosPlain::same_output($n1, 'keys that differ only in name and enforcement', <<'SQL');
+CREATE TABLE fee (n int, rate int CONSTRAINT upper REFERENCES rate, CONSTRAINT loose FOREIGN KEY (rate) REFERENCES rate NOT ENFORCED) PARTITION BY LIST (n)
+CREATE TABLE fee_1 PARTITION OF fee FOR VALUES IN (1) PARTITION BY LIST (n)
+CREATE TABLE fee_11 PARTITION OF fee_1 DEFAULT
+CREATE TABLE fee_2 PARTITION OF fee DEFAULT
+ALTER TABLE fee_2 ADD CONSTRAINT a_twin FOREIGN KEY (rate) REFERENCES rate
+ALTER TABLE fee_11 ADD CONSTRAINT a_loose_twin FOREIGN KEY (rate) REFERENCES rate NOT ENFORCED
+SQL
+
+PaxosPlain::same_output($n2, 'TRUNCATE ignores such a key, unless the table has a trigger', <<'SQL');
+CREATE TABLE shelf (id int PRIMARY KEY)
+CREATE TABLE box (id int PRIMARY KEY, shelf int REFERENCES shelf NOT ENFORCED)
+CREATE TABLE item (box int CONSTRAINT packed REFERENCES box NOT ENFORCED)
+INSERT INTO shelf VALUES (1); INSERT INTO box VALUES (1, 1); INSERT INTO item VALUES (1)
+BEGIN; TRUNCATE shelf CASCADE; TABLE item; ROLLBACK
+TRUNCATE shelf
+TRUNCATE shelf, box
+SELECT (SELECT count(*) FROM shelf), (SELECT count(*) FROM box), (SELECT count(*) FROM item)
+CREATE TRIGGER quiet BEFORE UPDATE ON shelf FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger()
+TRUNCATE shelf
+INSERT INTO box VALUES (1, 1)
+ALTER TABLE item ALTER CONSTRAINT packed ENFORCED
+TRUNCATE box
 SQL
 
 # A transaction of another node has added an orphan.
