@@ -54,6 +54,7 @@
 #include "session/fitness.h"
 #include "session/wait.h"
 #include "tables/table.h"
+#include "writeset/repeat.h"
 
 PG_FUNCTION_INFO_V1(paxos_nextval);
 PG_FUNCTION_INFO_V1(paxos_currval);
@@ -245,6 +246,7 @@ submit(uint64 id, const px_range_command *range_command)
 	bytes = paxos_command_encode(&command, &len);
 	bytes = paxos_submit_part(bytes, len, false, &len);
 	paxos_command_decided = decided;
+	paxos_rowless_commands++;
 	if (paxos_result_decode(bytes, len, &result) && result.failed)
 		paxos_result_raise(&result);
 }

@@ -87,6 +87,7 @@
 
 void (*paxos_retry_hook)(void) = NULL;
 bool paxos_retry_awaits_set = false;
+uint64 paxos_rowless_commands = 0;
 
 static const QueryDesc *replaced = NULL; /* has not run itself, for its attempts have */
 static bool trigger_query_open = false;  /* it still needs AfterTriggerEndQuery() */
@@ -381,6 +382,7 @@ typedef struct Repeated
 {
 	px_usec deadline;     /* 0: none */
 	px_slot slot;         /* wait for it; 0: this is the first attempt */
+	uint64 rowless;       /* how many of the slots from there on were the attempt's own */
 	bool in_the_way;      /* still, with all rolled back; or its plan is outdated */
 	bool changes;         /* it had to do with consensus tables */
 	bool wrote_before;    /* the transaction has, before the first attempt */
@@ -410,6 +412,7 @@ attempt(QueryDesc *query, Repeated *r, MemoryContext cxt)
 		if (r->slot != 0)
 			(void) paxos_applied_in_time(r->slot, paxos_now_us() + GIVE_WAY_US);
 		base = paxos_turn_base();
+		paxos_rowless_commands = 0;
 		PaxosSetProcessed(query->estate, execute(query, fresh));
 		if (r->fires_as_commit)
 			AfterTriggerFireDeferred();
@@ -435,8 +438,12 @@ attempt(QueryDesc *query, Repeated *r, MemoryContext cxt)
 
 		/* while we have its locks the learner stands still */
 		if (paxos_doomed_caused(error) || paxos_is_doomed() != PAXOS_NOT_DOOMED)
+		{
 			base = paxos_turn_base();
+			paxos_rowless_commands = 0;
+		}
 		r->slot = base + 1;
+		r->rowless = paxos_rowless_commands;
 		r->changes = paxos_writeset_active();
 		paxos_retry_awaits_set = paxos_set_was_left();
 		RollbackAndReleaseCurrentSubTransaction();
@@ -462,7 +469,10 @@ was_overtaken(const ErrorData *error)
 		   (error->sqlerrcode == ERRCODE_T_R_SERIALIZATION_FAILURE && paxos_error_is_own(error));
 }
 
-/* It was made by rows, and of those this node has changed some since. */
+/*
+ * It was made by rows, and of those this node has changed some since.  What shares a slot with a command of the attempt
+ * was not committed when that began.
+ */
 static bool
 was_behind(const ErrorData *error, const ErrorData *before, const Repeated *r)
 {
@@ -472,7 +482,8 @@ was_behind(const ErrorData *error, const ErrorData *before, const Repeated *r)
 	if (before != NULL && before->sqlerrcode == error->sqlerrcode &&
 		strcmp(before->message, error->message) == 0)
 		return false;
-	return paxos_caught_up_in_time(paxos_now_us() + CATCH_UP_US) && paxos_turn_base() >= r->slot;
+	return paxos_caught_up_in_time(paxos_now_us() + CATCH_UP_US) &&
+		   paxos_turn_base() >= r->slot + r->rowless;
 }
 
 /* ------------------------------------------------------------------

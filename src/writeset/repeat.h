@@ -16,6 +16,9 @@ extern void (*paxos_retry_hook)(void);
  */
 extern bool paxos_retry_awaits_set;
 
+/* Counts the session's commands that take a slot and change no rows.  They are no reason for another attempt. */
+extern uint64 paxos_rowless_commands;
+
 extern void paxos_repeat_install(void);
 extern PaxosExecutorHandler paxos_repeat_run;
 extern PaxosExecutorHandler paxos_repeat_finish;
