@@ -58,6 +58,7 @@
 #include "sequences/alter.h"
 #include "sequences/catalog.h"
 #include "sequences/deparse.h"
+#include "sequences/nextval.h"
 #include "sequences/ordered_catalog.h"
 #include "sequences/origin.h"
 #include "sequences/owned_catalog.h"
@@ -179,6 +180,35 @@ try_change(PaxosAlter *s, PaxosUtility *u, void *arg)
 		paxos_sequence_unlock(&(ObjectAddress){RelationRelationId, change->sequence, 0});
 }
 
+static bool
+changes_bounds(const List *options)
+{
+	ListCell *lc;
+
+	foreach (lc, options)
+	{
+		const char *name = lfirst_node(DefElem, lc)->defname;
+
+		if (strcmp(name, "minvalue") == 0 || strcmp(name, "maxvalue") == 0 ||
+			strcmp(name, "as") == 0)
+			return true;
+	}
+	return false;
+}
+
+/* PostgreSQL compares the position with new bounds, but that in this node's relation need not be the cluster's. */
+static DefElem *
+restart_for_trial(Oid sequence, List *options)
+{
+	px_sequence_position position;
+
+	if (!paxos_is_ordered(sequence) || !changes_bounds(options))
+		return makeDefElem("restart", NULL, -1);
+	if (!paxos_ordered_position(sequence, &position))
+		position = paxos_sequence_position(sequence);
+	return makeDefElem("restart", (Node *) makeFloat(psprintf(INT64_FORMAT, position.value)), -1);
+}
+
 /*
  * ALTER SEQUENCE of a column's sequence, and what ALTER TABLE says of it.  The command is ALTER SEQUENCE schema.table.column,
  * or ALTER TABLE if each node has to round its values.
@@ -215,9 +245,8 @@ alter_sequence(PaxosAlter *s, AttrNumber attnum, Oid sequence, const List *optio
 		restarts |= is_restart;
 	}
 
-	/* The position in this node's relation is not that of the cluster, so PostgreSQL must not compare it with new bounds. */
 	if (!restarts)
-		change.options = lappend(change.options, makeDefElem("restart", NULL, -1));
+		change.options = lappend(change.options, restart_for_trial(sequence, change.options));
 	return paxos_alter_try(s, AccessExclusiveLock, false, try_change, &change) &&
 		   paxos_alter_send(s, tag);
 }

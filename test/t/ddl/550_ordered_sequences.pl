@@ -105,6 +105,11 @@ __DATA__
 2 MERGE INTO t USING (VALUES (0)) s(n) ON id = n WHEN NOT MATCHED THEN INSERT (v) VALUES ('m'); SELECT * FROM t WHERE v = 'm'
 1 SELECT sequencename, start_value, increment_by, last_value FROM pg_sequences ORDER BY 1
 3 SELECT last_value, is_called FROM t_id_seq
+-- a statement that claims the first numbers and fails draws once
+1 CREATE TABLE picky (id serial, v int NOT NULL)
+2 MERGE INTO picky USING (VALUES (0)) s(n) ON id = n WHEN NOT MATCHED THEN INSERT (v) VALUES (NULL)
+3 INSERT INTO picky (v) VALUES (1) RETURNING id
+1 DROP TABLE picky
 -- COPY
 2 COPY t (v) FROM STDIN;\nx\ny\n\.\nSELECT * FROM t WHERE v IN ('x', 'y') ORDER BY 1
 3 COPY t (v) FROM STDIN WHERE v <> 'no';\nno\nz\n\.\nSELECT *, currval('t_id_seq') FROM t WHERE v IN ('no', 'z')
@@ -164,6 +169,10 @@ __DATA__
 2 INSERT INTO o (v) SELECT generate_series(1, 5) RETURNING id
 3 ALTER TABLE o ALTER id SET INCREMENT 2 SET MAXVALUE 1000
 1 INSERT INTO o (v) VALUES (0) RETURNING id
+2 ALTER TABLE o ALTER id SET MAXVALUE 3 SET START 1
+3 ALTER SEQUENCE t_id_seq MAXVALUE 9
+2 ALTER SEQUENCE t_id_seq MINVALUE 9000 START 9000
+2 BEGIN; ALTER SEQUENCE t_id_seq MAXVALUE 9 RESTART; ALTER SEQUENCE t_id_seq MAXVALUE 5; ROLLBACK
 1 ALTER SEQUENCE t_id_seq AS bigint MAXVALUE 4000000000000000 INCREMENT 10
 3 INSERT INTO t (v) VALUES ('i') RETURNING id
 2 ALTER SEQUENCE t_id_seq INCREMENT 0
