@@ -27,6 +27,7 @@
 #include "utils/rel.h"
 
 #include "base/error.h"
+#include "ddl/catalog/row_type.h"
 #include "ddl/deparse/inheritance.h"
 #include "ddl/deparse/table.h"
 #include "ddl/origin/inheritance.h"
@@ -130,8 +131,15 @@ paxos_child_tried(PaxosChild *child, Oid relid)
 void
 paxos_child_finish(PaxosChild *child, Oid relid)
 {
+	List *sources = paxos_row_type_sources(relid);
 	ListCell *lc;
 
+	/* Creating the child has counted as a change of these.  Our lock on the parents has kept other changes out. */
+	for (int i = 0; i < child->link.n_tables; i++)
+	{
+		if (list_member_oid(sources, paxos_table_relid(child->link.table_ids[i])))
+			child->link.altered[i] = paxos_table_altered(child->link.table_ids[i]);
+	}
 	paxos_tree_add(&child->link, relid, false);
 	for (int attempts = 1; !paxos_ddl_submit(&child->link); attempts++)
 	{

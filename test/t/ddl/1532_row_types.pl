@@ -51,6 +51,11 @@ everywhere('SELECT (k.old).cents, (prices[1]).cents, (p).cents, (x.old).cents FR
 $n1->sql('BEGIN; CREATE TABLE a (n int); CREATE TABLE b (a a); INSERT INTO b SELECT ROW(1)::a; ALTER TABLE a ADD m int; INSERT INTO b SELECT ROW(2, 3)::a; COMMIT');
 everywhere('SELECT array_agg((a).m ORDER BY (a).n) FROM b', '{NULL,3}', 'source and user can be created and changed in one transaction');
 
+$n3->sql($_)
+  for 'CREATE TABLE elder (n int)', 'CREATE TABLE heir (old elder) INHERITS (elder)', q{INSERT INTO heir VALUES (2, '(1)')},
+  'CREATE TABLE grandchild (older heir[]) INHERITS (heir)', 'ALTER TABLE elder ADD m int';
+everywhere('SELECT heir FROM heir', '(2,"(1,)",)', 'a child can have a column of its parent\'s type');
+
 $n1->sql('CREATE DOMAIN wrapped AS a; CREATE TABLE searched (c regconfig)');
 my %refused = (fields => 'row type of a view', wrapped => 'contains the row type of a table', searched => 'regconfig', 'paxos.kv' => 'row type of');
 $n1->fails("CREATE TABLE refused (v $_)", '0A000', qr/$refused{$_}|paxos\.kv/, "a column cannot have the type $_") for sort keys %refused;
