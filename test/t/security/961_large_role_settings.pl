@@ -8,11 +8,12 @@ my $c = PaxosCluster->new(nodes => 2);
 my ($n1, $n2) = $c->nodes;
 $n1->sql('CREATE ROLE app LOGIN; CREATE ROLE later LOGIN');
 
+# No session has the value, because PostgreSQL 18 would report it, and libpq takes no such message.
 sub set_path
 {
 	my ($role, $where, $length) = @_;
-	$n1->sql("SELECT set_config('search_path', repeat('x', $length), false) IS NULL; ALTER ROLE $role $where SET search_path FROM CURRENT",
-		database => 'template1', options => '-c paxos.ddl=tables', user => $role);
+	$n1->sql("DO \$\$BEGIN PERFORM set_config('search_path', repeat('x', $length), true); ALTER ROLE $role $where SET search_path FROM CURRENT; END\$\$",
+		database => 'template1', options => '-c search_path=public -c paxos.ddl=tables', user => $role);
 	return;
 }
 
@@ -28,7 +29,8 @@ is($n2->sql($LENGTHS), 'app 900000, app 800000, later 200000', 'all of them arri
 
 sub peak_kb { return PaxosCluster::Node::slurp('/proc/' . $n2->worker_pid('learner') . '/status') =~ /VmHWM:\s+(\d+)/ ? $1 : die 'no VmHWM'; }
 my $before = peak_kb();
-$n1->sql('BEGIN; ' . join('', map { "ALTER ROLE app SET work_mem = '${_}MB';" } 1 .. 50) . 'ALTER ROLE app RESET work_mem; COMMIT', user => 'app');
+$n1->sql('BEGIN; ' . join('', map { "ALTER ROLE app SET work_mem = '${_}MB';" } 1 .. 50) . 'ALTER ROLE app RESET work_mem; COMMIT',
+	options => '-c search_path=public', user => 'app');
 $c->await_equal;
 cmp_ok(peak_kb() - $before, '<', 100_000, 'other nodes do not keep a copy of them for each change in a transaction');
 

@@ -10,11 +10,12 @@ my ($n1, $n2) = $c->nodes;
 $n1->sql('SELECT paxos_replicate_database()');
 $n1->sql('CREATE ROLE app LOGIN; CREATE ROLE edge LOGIN', database => 'template1', options => '-c paxos.ddl=tables');
 
+# No session has the value, because PostgreSQL 18 would report it, and libpq takes no such message.
 sub set_path
 {
 	my ($role, $where, $length, $database) = @_;
-	return $n1->try("SELECT set_config('search_path', repeat('x', $length), false) IS NULL; ALTER ROLE $role $where SET search_path FROM CURRENT",
-		$database ? (database => $database) : (database => 'template1', options => '-c paxos.ddl=tables'), user => $role)->{sqlstate};
+	return $n1->try("DO \$\$BEGIN PERFORM set_config('search_path', repeat('x', $length), true); ALTER ROLE $role $where SET search_path FROM CURRENT; END\$\$",
+		database => $database // 'template1', options => '-c search_path=public' . ($database ? '' : ' -c paxos.ddl=tables'), user => $role)->{sqlstate};
 }
 
 sub state_of

@@ -18,10 +18,11 @@ sub in_latin
 	return $n1->sql($sql, database => 'latin', options => '-c paxos.ddl=tables', user => $user);
 }
 
+# No session has the value, because PostgreSQL 18 would report it, and libpq takes no such message.
 sub set_path
 {
 	my ($role, $length) = @_;
-	return in_latin("SELECT set_config('search_path', repeat(chr(233), $length), false) IS NULL; ALTER ROLE $role SET search_path FROM CURRENT", $role);
+	return in_latin("DO \$\$BEGIN PERFORM set_config('search_path', repeat(chr(233), $length), true); ALTER ROLE $role SET search_path FROM CURRENT; END\$\$", $role);
 }
 
 sub state_of
