@@ -43,8 +43,9 @@ for my $case ([ ccnew => 'REPEATABLE READ' ], [ ccold => 'READ COMMITTED' ])
 	$n1->poll_sql("SELECT to_regclass('$left') IS NOT NULL AND count(*) = 1 FROM pg_stat_progress_create_index WHERE phase ~ 'waiting for (old|readers)'");
 	$n1->sql("SELECT pg_cancel_backend($owner->{pid})");
 	like($owner->answer, qr/57014/, "$left is left behind");
+	is($n1->try("SET lock_timeout = '200ms'; DROP INDEX $left", %app)->{sqlstate}, '55P03', 'DROP INDEX waits for the reader, as in PostgreSQL');
 	is($n1->try($_, %app)->{sqlstate}, '55006', "rejected: $_")
-	  for "DROP INDEX $left", "ALTER INDEX $left RENAME TO mine", "CREATE VIEW w AS SELECT '$left'::regclass";
+	  for "ALTER INDEX $left RENAME TO mine", "CREATE VIEW w AS SELECT '$left'::regclass";
 	$n2->sql("INSERT INTO $suffix VALUES (1)", %app);
 	is($n2->try("INSERT INTO $suffix VALUES (1)", %app)->{sqlstate}, '23505', 'the index is still enforced');
 	$n2->sql("CREATE TABLE $left ()", %app);
