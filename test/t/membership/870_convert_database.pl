@@ -199,6 +199,9 @@ is($n2->sql(q{SELECT count(*) FROM paxos.object WHERE classid = 'pg_policy'::reg
 $n2->sql('ALTER TABLE shop.item ADD price shop.price; DROP TABLE shop.visit CASCADE');
 $n2->sql('ALTER TABLE shop.customer ADD vip boolean; DROP VIEW shop.revenue; ALTER TYPE shop.state ADD VALUE $$lost$$');
 $c->await_equal($n1, $n2);
-is(application($n1), application($n2), 'writes and DDL on converted objects are replicated');
+
+# Each node puts a new row where it has room.
+sub with_sorted_rows { my ($dump) = @_; return $dump =~ s/^COPY .* FROM stdin;\n\K((?s:.*?))(?=^\\\.$)/join '', sort split m{^}, $1/mger }
+is(with_sorted_rows(application($n1)), with_sorted_rows(application($n2)), 'writes and DDL on converted objects are replicated');
 
 done_testing;
