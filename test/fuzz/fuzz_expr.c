@@ -30,6 +30,7 @@
 #include "utils/syscache.h"
 #include "utils/typcache.h"
 
+#include "base/built_in.h"
 #include "values/expression_read.h"
 #include "values/expression_rules.h"
 
@@ -362,6 +363,12 @@ bool
 pg_verifymbstr(const char *text, int len, bool no_error)
 {
 	return pg_verify_mbstr(PG_UTF8, text, len, no_error);
+}
+
+/* Nobody has changed these functions. */
+void
+paxos_make_original(FormData_pg_proc *function)
+{
 }
 
 HeapTuple
