@@ -102,6 +102,8 @@ paxos_execute_error_is_result(const ErrorData *edata)
 		return false;
 	if (paxos_execution.version >= PAXOS_VERSION_1_2 && paxos_error_is_ambiguous(edata))
 		return false;
+	if (paxos_execution.version < PAXOS_VERSION_1_4 && paxos_error_of_xpath(edata))
+		return false;
 	if (edata->sqlerrcode == ERRCODE_PROGRAM_LIMIT_EXCEEDED)
 		return true;
 	if (paxos_kind_is_keyed(paxos_execution.inside) && paxos_error_of_values(edata))

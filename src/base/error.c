@@ -109,8 +109,15 @@ paxos_error_of_values(const ErrorData *edata)
 			return edata->message_id == NULL ||
 				   strcmp(edata->message_id, "unsupported XML feature") != 0;
 		default:
-			return false;
+			return paxos_error_of_xpath(edata);
 	}
+}
+
+bool
+paxos_error_of_xpath(const ErrorData *edata)
+{
+	/* invalid_argument_for_xquery, which older headers lack */
+	return edata->sqlerrcode == MAKE_SQLSTATE('1', '0', '6', '0', '8');
 }
 
 /*

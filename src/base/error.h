@@ -35,6 +35,9 @@ extern bool paxos_err_was_decided(void);
  */
 extern bool paxos_error_of_values(const ErrorData *edata);
 
+/* One of those, which was an internal error before PostgreSQL 18.  It is a result from format version 6 on. */
+extern bool paxos_error_of_xpath(const ErrorData *edata);
+
 /*
  * Does it look like an error of the values, although this node alone may get it?  From format
  * version 4 on it is no result, unless the members vote that the command has failed.

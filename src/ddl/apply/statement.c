@@ -405,7 +405,9 @@ paxos_ddl_is_data_error(void)
 {
 	MemoryContext old = MemoryContextSwitchTo(TopMemoryContext);
 	ErrorData *edata = CopyErrorData();
-	bool of_values = paxos_error_of_values(edata);
+	bool of_values = paxos_error_of_values(edata) &&
+					 (!paxos_applying || paxos_execution.version >= PAXOS_VERSION_1_4 ||
+					  !paxos_error_of_xpath(edata));
 	bool ambiguous = paxos_error_is_ambiguous(edata);
 
 	FreeErrorData(edata);
