@@ -98,7 +98,8 @@ END
 my $alone = PaxosCluster->new(nodes => 1)->node(1);
 $alone->sql('SELECT paxos_replicate_database()');
 $alone->sql('CREATE FUNCTION f() RETURNS int RETURN 1');
-$alone->fails("BEGIN ISOLATION LEVEL SERIALIZABLE; $_ SET transaction_isolation = serializable; COMMIT", '0A000', qr/sets transaction_isolation/,
+$alone->fails("BEGIN ISOLATION LEVEL SERIALIZABLE; $_ SET transaction_isolation = serializable; COMMIT", '0A000',
+	qr/sets transaction_isolation|"transaction_isolation" cannot be set locally in functions/,    # the latter is PostgreSQL's own
 	"$_ cannot set the isolation level")
   for q{CREATE FUNCTION g() RETURNS int LANGUAGE sql AS 'SELECT 1'}, 'ALTER FUNCTION f';
 $alone->fails(q{ALTER FUNCTION f SET default_text_search_config = 'postgres.pg_catalog.english'}, '0A000', qr/names a database/,
