@@ -41,11 +41,14 @@ sub by_index
 	return is_deeply(\@found, [ ($expected) x 3 ], $name);
 }
 
+# Since version 17, CREATE INDEX searches only pg_catalog when it inlines a function.
+my $PATH = PaxosCluster::major() >= 17 ? ' SET search_path = app, public' : '';
+
 # ---- what applications have ----
 
 works($app,
 	q{CREATE FUNCTION folded(text) RETURNS text LANGUAGE sql IMMUTABLE AS 'SELECT lower(btrim(coalesce($1, '''')))'},
-	q{CREATE FUNCTION plain(t text) RETURNS text LANGUAGE sql IMMUTABLE STRICT AS $$SELECT public.unaccent('public.unaccent', folded(t))$$},
+	q{CREATE FUNCTION plain(t text) RETURNS text LANGUAGE sql IMMUTABLE STRICT AS $$SELECT public.unaccent('public.unaccent', folded(t))$$} . $PATH,
 	q{CREATE FUNCTION joined(text[]) RETURNS text LANGUAGE sql IMMUTABLE SET search_path = app RETURN array_to_string($1, ' ')},
 	q{CREATE FUNCTION day(timestamptz) RETURNS text LANGUAGE sql IMMUTABLE AS $$SELECT to_char($1, 'YYYY-MM-DD')$$},
 	q{CREATE TYPE mood AS ENUM ('sad', 'glad')},
@@ -84,7 +87,7 @@ for my $case (
 	[ q{SET work_mem = '1MB' AS 'SELECT $1'}, qr/changes a setting/ ])
 {
 	my ($body, $why) = @$case;
-	$app->query("CREATE OR REPLACE FUNCTION doubtful(text) RETURNS text LANGUAGE sql IMMUTABLE $body");
+	$app->query("CREATE OR REPLACE FUNCTION doubtful(text) RETURNS text LANGUAGE sql IMMUTABLE$PATH $body");
 	like($app->query('CREATE INDEX ON guest (doubtful(name))'), qr/0A000.*$why/s, "refused: $body");
 }
 like($app->query(q{CREATE INDEX ON guest (id) WHERE name = folded('X')}), qr/42501.*arguments are constants/s, 'a call that is a constant');
@@ -129,7 +132,7 @@ works($other, q{ALTER TYPE mood RENAME VALUE 'glad' TO 'happy'});
 by_index(q{SELECT count(*) FROM guest WHERE joined(tags) = 'a b' AND is_glad(m)}, 0, 'and so does a new label');
 
 works($app, q{CREATE FUNCTION half(numeric) RETURNS numeric LANGUAGE sql IMMUTABLE RETURN $1 / 2},
-	q{CREATE FUNCTION outer_half(bigint) RETURNS numeric LANGUAGE sql IMMUTABLE AS 'SELECT half($1)'},
+	q{CREATE FUNCTION outer_half(bigint) RETURNS numeric LANGUAGE sql IMMUTABLE AS 'SELECT half($1)'} . $PATH,
 	'BEGIN', 'CREATE INDEX ON guest (outer_half(id))');
 works($other, q{SET paxos.table_locks = local},
 	q{CREATE FUNCTION half(bigint) RETURNS numeric LANGUAGE sql IMMUTABLE RETURN 1 / ($1 - $1)}, 'RESET paxos.table_locks');
@@ -140,7 +143,7 @@ like($app->query('COMMIT'), qr/40001/, 'a transaction fails if an overload has c
 works($app, 'CREATE TABLE other (i int)');
 works($root, 'ALTER FUNCTION looping OWNER TO CURRENT_USER',
 	q{CREATE FUNCTION peek(int) RETURNS int LANGUAGE plpgsql IMMUTABLE AS 'BEGIN RETURN (SELECT count(*) FROM other); END'},
-	q{CREATE FUNCTION bare(text) RETURNS text LANGUAGE sql IMMUTABLE AS 'SELECT unaccent($1)'},
+	q{CREATE FUNCTION bare(text) RETURNS text LANGUAGE sql IMMUTABLE AS 'SELECT unaccent($1)'} . $PATH,
 	'GRANT EXECUTE ON FUNCTION looping, peek, bare TO app');
 works($app, 'CREATE INDEX ON guest (looping(name))', q{CREATE INDEX ON guest (bare(name)) WHERE name <> bare('x')});
 works($other, q{INSERT INTO guest VALUES (3, 'Eve')});
