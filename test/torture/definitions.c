@@ -110,6 +110,8 @@ get_ready(Probe *p)
 		disconnect(p);
 		p->conn = open_as("clerk", p->node, 0, PROBE_PATIENCE_MS);
 	}
+	if (PQtransactionStatus(p->conn) == PQTRANS_INERROR)
+		(void) execute(&p->conn, "ROLLBACK");
 	if (p->session == SESSION_NEW || p->prepared_for == p->owner->table)
 		return p->conn != NULL;
 	if (execute(&p->conn, "DEALLOCATE ALL").told != TOLD_OK || !prepare_one(p, "select", false) ||
