@@ -171,7 +171,8 @@ probe_main(void *arg)
 		disconnect(p);
 
 	/* A transaction that has no lock yet must see the next change, too. */
-	if (p->session == SESSION_BLOCK && draw_from(&p->random) % 2 == 0)
+	if (p->session == SESSION_BLOCK && PQtransactionStatus(p->conn) == PQTRANS_IDLE &&
+		draw_from(&p->random) % 2 == 0)
 		(void) execute(&p->conn, "BEGIN");
 	return NULL;
 }
