@@ -236,7 +236,8 @@ $n1->sql("EXPLAIN ANALYZE CREATE TABLE explained USING paxos AS SELECT 1 AS a");
 is($n2->sql_after_barrier("TABLE explained"), 1, 'EXPLAIN ANALYZE makes one, too');
 
 # ---- rows that do not fit ------------------------------------------------------------------
-$n1->sql("CREATE TABLE broken (id int, t text, a name[] COMPRESSION lz4)");
+my $fastest = $n1->sql(q{SELECT min(method) FROM pg_settings, unnest(enumvals) method WHERE name = 'default_toast_compression'});    # lz4, or else pglz
+$n1->sql("CREATE TABLE broken (id int, t text, a name[] COMPRESSION $fastest)");
 $n1->sql("INSERT INTO broken SELECT i % 10, 'x' FROM generate_series(1, 20) i");
 $n1->sql("INSERT INTO broken SELECT 1, '', array_fill('x'::name, ARRAY[4300000])");
 $n1->fails("ALTER TABLE broken SET ACCESS METHOD paxos", '54000', qr/row of table "broken" is too large/, 'a row too large for the log');

@@ -68,14 +68,18 @@ $n1->sql("ALTER FUNCTION other IMMUTABLE; $negator", %app);
 $n1->fails('ALTER FUNCTION other VOLATILE', '0A000', qr/would invalidate/, 'the function of the negator', %app);
 
 # ---- The collations of a row comparison (src/ddl/catalog/stored_tree.c)
-$n1->sql(<<'SQL');
+SKIP:
+{
+	skip 'no ICU', 1 if !PaxosCluster::has_icu();
+	$n1->sql(<<'SQL');
 SET paxos.ddl = tables;
 CREATE COLLATION outdated (provider = icu, locale = 'en', version = '1');
 CREATE TABLE words (id int, word text COLLATE outdated) USING heap;
 CREATE INDEX later_words ON words (id) WHERE (word, id) > ('t', 0);
 CALL paxos_rebuild_text();
 SQL
-is($n1->sql(q{SELECT relfilenode <> oid FROM pg_class WHERE relname = 'later_words'}), 't', 'an index with a row comparison is rebuilt');
+	is($n1->sql(q{SELECT relfilenode <> oid FROM pg_class WHERE relname = 'later_words'}), 't', 'an index with a row comparison is rebuilt');
+}
 
 # ---- Types that 2^36 ways lead to (src/indexes/library.c, src/tables/origin_only.c)
 $n1->sql('CREATE DOMAIN d0 AS int CONSTRAINT mutable CHECK (now() IS NOT NULL)');
