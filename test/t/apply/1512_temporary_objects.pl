@@ -61,6 +61,7 @@ is(lives($bystander), 1, 'another session with a temporary table stays');
 
 $n1->sql("$enum; CREATE DOMAIN y AS int");
 $bystander->query('CREATE TEMP TABLE t (a x); CREATE FUNCTION pg_temp.f(x) RETURNS int RETURN 1');
+PaxosCluster::stop_process($bystander->{pid});    # or it could see the postmaster die, and drop them
 $n2->kill9;
 $c->await_leader;
 $n1->sql('DROP TYPE x');
@@ -72,6 +73,7 @@ like($n2->log_since(0), qr/dropping the orphaned objects/, '... which drops them
 my $session = $n2->session;
 $session->query('CREATE TEMP TABLE t (a y)');
 my $applied = $n2->sql('SELECT applied FROM paxos.status');
+PaxosCluster::stop_process($session->{pid});
 $n2->kill9;
 $c->await_leader;
 $n1->sql($_) for 'DROP DOMAIN y', q{SELECT paxos_kv_put('k' || i, '1') FROM generate_series(1, 100) i};
