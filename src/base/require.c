@@ -21,6 +21,8 @@
 #include "base/stand_aside.h"
 #include "base/idle_node.h"
 
+void (*paxos_no_member_hook)(void) = NULL;
+
 static void
 refuse_before_start(void)
 {
@@ -111,9 +113,13 @@ paxos_require_member(void)
 {
 	char why[PAXOS_ERROR_TEXT];
 	PaxosAlarmKind kind;
+	PaxosMembership membership;
 
 	paxos_require_preload();
-	switch (paxos_await_membership())
+	membership = paxos_await_membership();
+	if (membership != PAXOS_MEMBER && paxos_no_member_hook != NULL)
+		paxos_no_member_hook();
+	switch (membership)
 	{
 		case PAXOS_MEMBER:
 			paxos_use_note(); /* who asks is about to read or write */

@@ -27,4 +27,7 @@ extern void paxos_require_member(void);
 /* The same, and unless it has the tables: a witness has none. */
 extern void paxos_require_tables(void);
 
+/* Called before paxos_require_member() fails.  It can raise an error of its own. */
+extern void (*paxos_no_member_hook)(void);
+
 #endif /* PAXOS_BASE_REQUIRE_H */

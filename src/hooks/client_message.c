@@ -34,6 +34,7 @@
 #include "utils/timeout.h"
 
 #include "base/compat.h"
+#include "base/require.h"
 #include "ddl/origin/propagate.h"
 #include "drain/admission.h"
 #include "drain/clients.h"
@@ -257,4 +258,7 @@ paxos_client_message_install(void)
 {
 	RegisterXactCallback(at_transaction_end, NULL);
 	paxos_ddl_propagate_install();
+
+	/* A statement can have been under way when its database was closed. */
+	paxos_no_member_hook = paxos_admission_before_statement;
 }

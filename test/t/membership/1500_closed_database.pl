@@ -83,13 +83,14 @@ is_closed($n3, 'if the command is rolled back');
 $n3->sql('ALTER DATABASE postgres RESET paxos.closed', database => 'template1');
 is_open($n3, 'by the command, from any database');
 
-my ($idle, $in_block, $running, $outlasting) = map { $n3->session(user => 'web') } 1 .. 4;
+my ($idle, $in_block, $running, $asking, $outlasting) = map { $n3->session(user => 'web') } 1 .. 5;
 my $holder = $n3->session;
 $holder->query('SET paxos.advisory_locks = local; SELECT pg_advisory_lock(1)');
 $in_block->query('BEGIN; SELECT lo_create(0)');
 $outlasting->query('BEGIN; SELECT 1');
 $running->ask('SET paxos.advisory_locks = local; SELECT pg_advisory_lock(1), lo_create(0)');
-$n3->poll_sql(q{SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted AND pid = } . $running->{pid}, 1);
+$asking->ask('SET paxos.advisory_locks = local; SELECT pg_advisory_lock_shared(1), paxos_barrier()');
+$n3->poll_sql(q{SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted}, 2);
 PaxosCluster::poll('the learner', sub { $n3->worker_pid('learner') });
 $n3->held_back(sub {
 	add($n3);
@@ -99,6 +100,7 @@ like($idle->query('SELECT 1'), $REFUSED, 'an open connection is refused');
 like($in_block->query('COMMIT'), $REFUSED, 'so is an open transaction');
 $holder->query('SELECT pg_advisory_unlock(1)');
 like($running->answer, $REFUSED, 'and a statement that was running');
+like($asking->answer, $REFUSED, 'also if it finds that the node is no member');
 is($n3->sql('SELECT count(*) FROM pg_largeobject_metadata'), 0, 'none has left a change');
 $n1->sql('CREATE ROLE recent LOGIN');
 is(reached($n3, 'user=recent'), 'next', 'a client whose role has not arrived tries the next host');
