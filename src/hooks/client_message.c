@@ -191,17 +191,21 @@ await_request(void)
 	}
 }
 
+/* Not inlined, so that all other messages pass without a stack frame. */
+static pg_noinline int
+put_ready_for_query(const char *s, size_t n)
+{
+	paxos_transparent_after_request();
+	paxos_ddl_propagate();
+	paxos_read_only_report();
+	says_ready = true;
+	return to_client->putmessage('Z', s, n);
+}
+
 static int
 put_message(char type, const char *s, size_t n)
 {
-	if (type == 'Z')
-	{
-		paxos_transparent_after_request();
-		paxos_ddl_propagate();
-		paxos_read_only_report();
-		says_ready = true;
-	}
-	return to_client->putmessage(type, s, n);
+	return type == 'Z' ? put_ready_for_query(s, n) : to_client->putmessage(type, s, n);
 }
 
 static void

@@ -97,13 +97,13 @@ dumps_base_backup(void)
 	return restored;
 }
 
-void
-paxos_database_defaults_update(void)
+static pg_noinline void
+update_defaults(void)
 {
 	bool wanted;
 	bool leases;
 
-	if (checked || !IsTransactionState() || IsInParallelMode())
+	if (!IsTransactionState() || IsInParallelMode())
 		return;
 	checked = true;
 	if (!runs_user_statements())
@@ -123,6 +123,13 @@ paxos_database_defaults_update(void)
 	in_force = wanted;
 	leases_in_force = leases;
 	reload_time = PgReloadTime;
+}
+
+void
+paxos_database_defaults_update(void)
+{
+	if (!checked)
+		update_defaults();
 }
 
 /* The first transaction of a process is that of its login, which ends with all settings in place. */

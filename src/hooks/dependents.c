@@ -541,14 +541,9 @@ schema_has_changed(Oid schema)
 				  offsetof(FormData_pg_namespace, nspowner) + sizeof(Oid)) != 0;
 }
 
-void
-paxos_dependents_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+static pg_noinline void
+note_change(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
 {
-	if (access == OAT_NAMESPACE_SEARCH &&
-		((ObjectAccessNamespaceSearch *) arg)->ereport_on_violation)
-		paxos_install_check_search(object_id);
-	if (access == OAT_FUNCTION_EXECUTE)
-		paxos_user_code_check_function(object_id);
 	if (((paxos_applying && MyBgworkerEntry != NULL) || paxos_binding_in_step) &&
 		(access == OAT_POST_CREATE || access == OAT_POST_ALTER))
 	{
@@ -646,6 +641,18 @@ paxos_dependents_access(ObjectAccessType access, Oid class_id, Oid object_id, in
 	/* A large object depends on nothing, and one statement may make millions. */
 	if (class_id != LargeObjectRelationId)
 		touch(class_id, object_id, class_id == AttrDefaultRelationId ? sub_id : 0);
+}
+
+void
+paxos_dependents_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+{
+	if (access == OAT_NAMESPACE_SEARCH &&
+		((ObjectAccessNamespaceSearch *) arg)->ereport_on_violation)
+		paxos_install_check_search(object_id);
+	else if (access == OAT_FUNCTION_EXECUTE)
+		paxos_user_code_check_function(object_id);
+	else if (access != OAT_NAMESPACE_SEARCH)
+		note_change(access, class_id, object_id, sub_id, arg);
 }
 
 static void

@@ -297,16 +297,14 @@ end_transaction(Transaction *t, const List *statements, bool prepares)
 }
 
 /* PostgreSQL stops the timer of a statement before its commit, but here the commit does the statement's work. */
-void
-paxos_other_database_before_commit(bool prepares)
+static pg_noinline void
+delegate_statements(bool prepares)
 {
 	ErrorContextCallback hiding = {.previous = error_context_stack, .callback = hide_statement};
 	List *statements = NIL;
 	bool sets_timer;
 	ListCell *lc;
 
-	if (transaction.id != PaxosMyTransaction())
-		return;
 	foreach (lc, transaction.statements)
 	{
 		if (TransactionIdIsCurrentTransactionId(((Statement *) lfirst(lc))->xid))
@@ -324,6 +322,13 @@ paxos_other_database_before_commit(bool prepares)
 	if (sets_timer)
 		disable_timeout(STATEMENT_TIMEOUT, false);
 	paxos_cancel_postpone(); /* it has come too late */
+}
+
+void
+paxos_other_database_before_commit(bool prepares)
+{
+	if (transaction.id == PaxosMyTransaction())
+		delegate_statements(prepares);
 }
 
 /* These write nothing before the commit, and would be lost with it. */

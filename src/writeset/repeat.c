@@ -584,7 +584,7 @@ was_applied_without_us(void)
 }
 
 /* False: it has to run outside of a subtransaction, and has not run. */
-static bool
+static pg_noinline bool
 run_until_certified(QueryDesc *query)
 {
 	bool had_timeout = get_timeout_active(STATEMENT_TIMEOUT);
