@@ -26,6 +26,7 @@
 #include "acceptor/direct_call.h"
 #include "acceptor/lock.h"
 #include "acceptor/log.h"
+#include "acceptor/staleness.h"
 #include "acceptor/transition.h"
 #include "acceptor/vote.h"
 #include "base/alarm.h"
@@ -33,8 +34,7 @@
 #include "base/shmem.h"
 #include "base/sql_function.h"
 #include "base/version.h"
-#include "reads/read_lease.h"
-#include "reads/staleness.h"
+#include "session/read_lease.h"
 #include "session/wait_state.h"
 
 PG_FUNCTION_INFO_V1(paxos_sql_accept_slots);

@@ -25,10 +25,10 @@
 #include "utils/timestamp.h"
 
 #include "acceptor/log.h"
+#include "acceptor/staleness.h"
 #include "base/confidential.h"
 #include "base/require.h"
 #include "base/shmem.h"
-#include "reads/staleness.h"
 #include "session/cells.h"
 #include "session/wait.h"
 #include "session/wait_state.h"

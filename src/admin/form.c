@@ -298,7 +298,7 @@ paxos_form_must_agree(const FormNode *a, const FormNode *b)
 	/*
 	 * The version of its library is another matter: an operating system is upgraded node by
 	 * node, or one server replaced by a newer one after the other, and each has its indexes
-	 * in its own order (indexes/library.c).
+	 * in its own order (tables/library.c).
 	 */
 	must_be_equal(a, b, "default collation", a->locale, b->locale,
 				  "Create the database with the same LOCALE and LOCALE_PROVIDER on all nodes.");

@@ -24,15 +24,15 @@
 #include "utils/timestamp.h"
 
 #include "acceptor/log.h"
+#include "acceptor/staleness.h"
 #include "base/alarm.h"
 #include "base/clusters.h"
 #include "base/confidential.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/sql_function.h"
-#include "drain/state.h"
-#include "reads/staleness.h"
 #include "replicated/closed.h"
+#include "session/draining.h"
 #include "session/fitness.h"
 #include "session/wait.h"
 

@@ -55,7 +55,6 @@
 #include "convert/access_method.h"
 #include "ddl/apply/matview.h"
 #include "ddl/apply/temporary.h"
-#include "ddl/catalog/object.h"
 #include "ddl/deparse/query.h"
 #include "extensions/record.h"
 #include "extensions/table.h"
@@ -64,7 +63,6 @@
 #include "logical/progress.h"
 #include "logical/subscribed.h"
 #include "net/connection.h"
-#include "privileges/acl.h"
 #include "replicated/closed.h"
 #include "replicated/database.h"
 #include "replicated/own_table.h"
@@ -73,6 +71,8 @@
 #include "sequences/owned_apply.h"
 #include "session/wait.h"
 #include "snapshot/objects.h"
+#include "tables/acl.h"
+#include "tables/object.h"
 #include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_leave_cluster);

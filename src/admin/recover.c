@@ -47,9 +47,9 @@
 #include "base/settings.h"
 #include "base/sql_function.h"
 #include "base/stand_aside.h"
-#include "ddl/trial/trial.h"
-#include "feed/catalog.h"
+#include "base/trial.h"
 #include "replicated/closed.h"
+#include "tables/recorded.h"
 #include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_recover_from_majority_loss);

@@ -55,12 +55,12 @@
 #include "base/version.h"
 #include "command/command.h"
 #include "command/result.h"
-#include "indexes/library.h"
 #include "indexes/member_calls.h"
 #include "keyed/submit.h"
 #include "net/connection.h"
 #include "session/late_cancel.h"
 #include "session/wait.h"
+#include "tables/library.h"
 #include "tables/missing.h"
 #include "tables/table.h"
 

@@ -11,8 +11,8 @@
 #include "apply/execution.h"
 #include "command/command.h"
 #include "command/result.h"
-#include "indexes/library.h"
 #include "leases/lock_queue.h"
+#include "tables/library.h"
 #include "tables/table.h"
 
 static void

@@ -9,7 +9,7 @@
 #include "apply/execution.h"
 #include "apply/open_table.h"
 #include "core/px_table.h"
-#include "feed/catalog.h"
+#include "tables/recorded.h"
 
 PaxosExecution paxos_execution;
 

@@ -38,7 +38,6 @@
 #include "apply/row_notes.h"
 #include "base/compat.h"
 #include "base/secret_hash.h"
-#include "keyed/column.h"
 #include "tables/row_identity.h"
 #include "values/value_text.h"
 

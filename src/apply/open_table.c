@@ -21,19 +21,19 @@
 #include "apply/execution.h"
 #include "apply/new_rows.h"
 #include "apply/open_table.h"
+#include "apply/pending_rows.h"
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/invalidation.h"
 #include "base/version.h"
 #include "ddl/catalog/definition.h"
-#include "feed/catalog.h"
 #include "indexes/entry.h"
-#include "indexes/pending_rows.h"
 #include "session/yield.h"
+#include "tables/recorded.h"
 #include "tables/restriction.h"
+#include "tables/row_key.h"
 #include "tables/table.h"
 #include "values/normal_value.h"
-#include "values/row_key.h"
 
 /*
  * ---- what is costly to find out about a table ----
@@ -391,4 +391,29 @@ paxos_apply_open(PaxosApply *apply, int64 table_id, LOCKMODE lock)
 	apply->tables = lappend(apply->tables, t);
 	MemoryContextSwitchTo(old);
 	return t;
+}
+
+/* An input function may write into its argument, as pgvector's does, and the command's text goes into the digest. */
+static Datum
+read_copy(FmgrInfo *input, const char *text, Oid ioparam, int32 typmod)
+{
+	char *copy = text == NULL ? NULL : pstrdup(text);
+	Datum value = InputFunctionCall(input, copy, ioparam, typmod);
+
+	if (copy != NULL)
+		pfree(copy);
+	return value;
+}
+
+Datum
+paxos_column_value(PaxosColumnInfo *column, const PaxosColumn *c)
+{
+	/* even for NULL: a domain may refuse it */
+	return read_copy(&column->input, c->isnull ? NULL : c->text, column->ioparam, column->typmod);
+}
+
+Datum
+paxos_column_stored_value(PaxosColumnInfo *column, const PaxosColumn *c)
+{
+	return read_copy(&column->base_input, c->text, column->base_ioparam, column->base_typmod);
 }

@@ -19,8 +19,9 @@
 #include "utils/typcache.h"
 
 #include "base/next_row.h"
+#include "command/command.h"
 #include "sequences/follow.h"
-#include "values/row_key.h"
+#include "tables/row_key.h"
 
 /* Equality with each column of a primary key's index; the arguments are the caller's to add. */
 extern void paxos_primary_key_scan(Relation pk, ScanKeyData *keys);
@@ -142,5 +143,14 @@ extern PaxosApplyTable *paxos_apply_open(PaxosApply *apply, int64 table_id, LOCK
 
 /* Before the indexes of t->result are looked at; most commands need none but the primary key's. */
 extern void paxos_apply_open_indexes(PaxosApply *apply, PaxosApplyTable *t);
+
+/* The value that a command gives. */
+extern Datum paxos_column_value(PaxosColumnInfo *column, const PaxosColumn *c);
+
+/*
+ * The same for a value, not null, that a write set has taken from a stored row.  The constraints of
+ * a domain are not checked: the row may be older than one that is NOT VALID.
+ */
+extern Datum paxos_column_stored_value(PaxosColumnInfo *column, const PaxosColumn *c);
 
 #endif /* PAXOS_APPLY_OPEN_TABLE_H */

@@ -20,7 +20,7 @@
 #include "utils/snapmgr.h"
 
 #include "apply/row_hint.h"
-#include "values/row_key.h"
+#include "tables/row_key.h"
 
 /* A megabyte. */
 #define HINTS (128 * 1024)

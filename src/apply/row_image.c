@@ -27,7 +27,7 @@
 #include "utils/lsyscache.h"
 
 #include "apply/row_image.h"
-#include "ddl/catalog/object.h"
+#include "tables/object.h"
 #include "values/row_json.h"
 
 /* Room for a number or a moment: more than PostgreSQL's MAXDATELEN. */

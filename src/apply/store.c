@@ -38,17 +38,16 @@
 
 #include "apply/execution.h"
 #include "apply/open_table.h"
+#include "apply/pending_rows.h"
 #include "apply/row.h"
 #include "apply/row_hint.h"
 #include "apply/store.h"
 #include "base/compat.h"
 #include "base/version.h"
 #include "command/command.h"
-#include "indexes/pending_rows.h"
-#include "keyed/column.h"
 #include "session/doomed.h"
 #include "session/yield.h"
-#include "values/row_key.h"
+#include "tables/row_key.h"
 
 bool
 paxos_apply_find(PaxosApplyTable *t, int n_key, const PaxosColumn *key, bool stored)
@@ -130,7 +129,7 @@ paxos_apply_changes_column(PaxosApplyTable *t, int attnum)
 
 /*
  * Would PostgreSQL let the update be beside a lock FOR KEY SHARE?  Keys do not tell where one of them
- * is an expression, or of a type that is not taken apart (values/row_key.c).  Children of the row
+ * is an expression, or of a type that is not taken apart (tables/row_key.c).  Children of the row
  * would lose by each change of it, and of a parent that changes all the time there would be none.
  */
 static bool

@@ -86,7 +86,6 @@
 #include "command/command.h"
 #include "command/kept_value.h"
 #include "feed/record.h"
-#include "keyed/column.h"
 #include "large_objects/apply.h"
 #include "large_objects/rows.h"
 #include "logical/apply.h"
@@ -95,8 +94,8 @@
 #include "session/doomed.h"
 #include "session/yield.h"
 #include "tables/number.h"
+#include "tables/row_key.h"
 #include "tables/table.h"
-#include "values/row_key.h"
 
 typedef enum Action
 {

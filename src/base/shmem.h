@@ -359,7 +359,7 @@ typedef struct PaxosShared
 	uint64 log_time_us; /* stamp of the last applied value */
 
 	/*
-	 * learner_lock: how new the tables are (reads/staleness.c; CLOCK_BOOTTIME us, 0: not
+	 * learner_lock: how new the tables are (acceptor/staleness.c; CLOCK_BOOTTIME us, 0: not
 	 * known).  What was known to be decided at fresh_at is applied; told_slot was the last of
 	 * that at told_at.
 	 */
@@ -430,7 +430,7 @@ typedef struct PaxosShared
 	/* When the acceptor could not write its log last (CLOCK_BOOTTIME us); 0: it could since. */
 	pg_atomic_uint64 log_failed_at_us;
 
-	/* PaxosLibraryState; written by the learner (indexes/library.c). */
+	/* PaxosLibraryState; written by the learner (tables/library.c). */
 	pg_atomic_uint32 library;
 
 	/* 0: nothing is in paxos.becoming for certain (convert/access_method.c). */
@@ -440,7 +440,7 @@ typedef struct PaxosShared
 	pg_atomic_uint32 retrying_pid;
 	pg_atomic_uint32 loading_pid; /* the same while it loads a snapshot */
 
-	pg_atomic_uint32 lease_wish; /* paxos.lease_reads of the last reader (reads/read_lease.c) */
+	pg_atomic_uint32 lease_wish; /* paxos.lease_reads of the last reader (session/read_lease.c) */
 
 	pg_atomic_uint32 priority_table; /* session/row_priority.c */
 

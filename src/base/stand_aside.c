@@ -13,7 +13,7 @@
 #include "base/own_objects.h"
 #include "base/settings.h"
 #include "base/stand_aside.h"
-#include "ddl/trial/trial.h"
+#include "base/trial.h"
 
 bool paxos_trying = false;
 Oid paxos_trying_for = InvalidOid;

@@ -12,10 +12,10 @@
  * the guard stands aside. */
 extern bool paxos_trying;
 
-/* The role that has issued the statement, while paxos_is_for_issuer() (ddl/trial/trial.h). */
+/* The role that has issued the statement, while paxos_is_for_issuer() (base/trial.h). */
 extern Oid paxos_trying_for;
 
-/* The issuing role while a part of its statement is executed as another role (ddl/trial/trial.c), else InvalidOid. */
+/* The issuing role while a part of its statement is executed as another role (base/trial.c), else InvalidOid. */
 extern Oid paxos_acting_for;
 
 /* The ordinary role for which a node's connection is creating an extension, or InvalidOid. */

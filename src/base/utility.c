@@ -15,8 +15,8 @@
 #include "utils/memutils.h"
 
 #include "base/stand_aside.h"
+#include "base/trial.h"
 #include "base/utility.h"
-#include "ddl/trial/trial.h"
 
 void (*paxos_utility_tried)(void) = NULL;
 

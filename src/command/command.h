@@ -197,7 +197,7 @@ typedef enum PaxosDdlKind
 	PAXOS_DDL_FOREIGN_KEY,   /* ALTER TABLE: one added, or dropped */
 	PAXOS_DDL_ALTER,         /* changes definitions (ddl/origin/alter.c) */
 	PAXOS_DDL_NOTE,          /* says something about them: COMMENT, GRANT */
-	PAXOS_DDL_CREATE_OBJECT, /* what is no table (ddl/catalog/object.c) */
+	PAXOS_DDL_CREATE_OBJECT, /* what is no table (tables/object.c) */
 	PAXOS_DDL_ALTER_OBJECT,  /* the first of its objects */
 	PAXOS_DDL_NOTE_OBJECT,
 	PAXOS_DDL_DROP_OBJECT, /* all of them */
@@ -248,7 +248,7 @@ typedef struct PaxosDdlOp
 	int64 *altered;   /* the definitions it was tried on: paxos_table_altered(); or NULL */
 	int n_settings;
 	char **settings; /* names and values that shape its meaning, in turn */
-	int n_objects;   /* that it is about or needs (ddl/catalog/object.c) */
+	int n_objects;   /* that it is about or needs (tables/object.c) */
 	int64 *object_ids;
 	int64 *objects_altered;  /* what they were */
 	struct List *extensions; /* that it needs, by OID; asked for where it is issued, and not sent */
@@ -441,7 +441,7 @@ typedef struct PaxosWriteSet
 	px_slot snapshot; /* serializable: what was read is the state behind this slot; or 0 */
 	int n_tables;
 	PaxosSetTable *tables;
-	int n_keys[PAXOS_HOLDS]; /* of rows, before and after (values/row_key.h), by PaxosHold */
+	int n_keys[PAXOS_HOLDS]; /* of rows, before and after (tables/row_key.h), by PaxosHold */
 	uint64 *keys[PAXOS_HOLDS];
 	int n_rows;
 	PaxosSetRow *rows;

@@ -7,7 +7,7 @@
 
 #include "command/command.h"
 
-/* CREATE INDEX: the name of a pending index that nodes may have built (indexes/pending.c). */
+/* CREATE INDEX: the name of a pending index that nodes may have built (tables/pending_index.c). */
 #define PAXOS_OPTION_BUILT_AS "built as"
 
 /* VALIDATE CONSTRAINT: the origin has checked the rows (ddl/origin/validate.c). */

@@ -68,14 +68,14 @@
 #include "base/stand_aside.h"
 #include "convert/access_method.h"
 #include "ddl/apply/statement.h"
-#include "ddl/catalog/cascade.h"
-#include "ddl/catalog/matview.h"
 #include "ddl/deparse/table.h"
-#include "indexes/pending.h"
 #include "replicated/database.h"
 #include "session/send_parts.h"
 #include "session/yield.h"
+#include "tables/cascade.h"
+#include "tables/matview.h"
 #include "tables/own_triggers.h"
+#include "tables/pending_index.h"
 #include "tables/table.h"
 
 /* Columns of paxos.becoming; src/sql/30-learner.sql. */
@@ -152,7 +152,7 @@ paxos_method_heap(Oid relid)
 	bool is_matview = paxos_is_matview(relid);
 
 	paxos_pending_unmark_table(relid);
-	drop_own_triggers(relid); /* which leaves a table (ddl/catalog/matview.c) */
+	drop_own_triggers(relid); /* which leaves a table (tables/matview.c) */
 	if (is_matview)
 		paxos_set_relkind(relid, RELKIND_MATVIEW);
 	set_method(relid, HEAP_TABLE_AM_OID, false);

@@ -43,7 +43,6 @@
 #include "convert/converted_code.h"
 #include "core/px_table.h"
 #include "ddl/apply/statement.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/deparse/table.h"
 #include "replicated/database.h"
@@ -51,6 +50,7 @@
 #include "sequences/ordered_catalog.h"
 #include "session/yield.h"
 #include "tables/inheritance.h"
+#include "tables/object.h"
 #include "tables/table.h"
 
 void (*paxos_conversion_load)(const PaxosConversion *conversion, px_slot slot,

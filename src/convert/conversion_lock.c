@@ -46,11 +46,11 @@
 #include "convert/conversion_lock.h"
 #include "convert/converted_code.h"
 #include "convert/inventory.h"
-#include "ddl/catalog/object.h"
 #include "large_objects/catalog.h"
 #include "replicated/database.h"
 #include "roles/catalog_read.h"
 #include "session/wait.h"
+#include "tables/object.h"
 #include "tables/table.h"
 
 /* In place of a relation's OID. */

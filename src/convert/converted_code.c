@@ -38,18 +38,18 @@
 
 #include "base/compat.h"
 #include "base/error.h"
+#include "base/trial.h"
 #include "convert/converted_code.h"
 #include "ddl/bindings/simplified.h"
-#include "ddl/catalog/cascade.h"
-#include "ddl/catalog/stored_tree.h"
-#include "ddl/trial/trial.h"
-#include "extensions/catalog.h"
-#include "gate/function_catalog.h"
 #include "indexes/build.h"
 #include "session/yield.h"
+#include "tables/cascade.h"
 #include "tables/composite.h"
+#include "tables/extension_member.h"
+#include "tables/function_catalog.h"
 #include "tables/origin_only.h"
 #include "tables/setting_use.h"
+#include "tables/stored_tree.h"
 #include "values/value_text.h"
 
 /* For an index or a partitioned table, whether it is replicated yet or not. */

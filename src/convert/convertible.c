@@ -12,9 +12,9 @@
 #include "catalog/pg_class.h"
 
 #include "convert/convertible.h"
-#include "ddl/catalog/cascade.h"
 #include "ddl/deparse/printable.h"
 #include "ddl/deparse/query.h"
+#include "tables/cascade.h"
 
 /* Each query describes what it finds in relation $1. */
 static const struct

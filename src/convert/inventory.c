@@ -24,11 +24,11 @@
 #include "base/settings.h"
 #include "convert/apply.h"
 #include "convert/inventory.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/deparse/query.h"
 #include "large_objects/capture.h"
 #include "replicated/database.h"
+#include "tables/object.h"
 
 static const char *const catalogs_query =
 	"SELECT oid::text FROM pg_class WHERE relnamespace = 'pg_catalog'::regnamespace"

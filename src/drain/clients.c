@@ -28,9 +28,9 @@
 #include "base/compat.h"
 #include "base/own_objects.h"
 #include "drain/clients.h"
-#include "drain/state.h"
 #include "guard/reserve.h"
 #include "net/connection.h"
+#include "session/draining.h"
 
 /* A mark is 0, or a client's process id, doubled, plus this bit.  Only its own backend writes it. */
 #define WORKING 1

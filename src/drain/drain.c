@@ -25,12 +25,11 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "drain/clients.h"
-#include "drain/state.h"
-#include "reads/read_lease.h"
-#include "reads/read_lease.h"
 #include "row_locks/manager.h"
 #include "sequences/nextval.h"
+#include "session/draining.h"
 #include "session/fitness.h"
+#include "session/read_lease.h"
 
 PG_FUNCTION_INFO_V1(paxos_drain);
 PG_FUNCTION_INFO_V1(paxos_undrain);

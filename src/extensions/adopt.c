@@ -21,15 +21,14 @@
 #include "utils/lsyscache.h"
 
 #include "base/error.h"
+#include "base/trial.h"
 #include "command/ddl_option.h"
 #include "convert/obstacles.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/deparse/query.h"
 #include "ddl/deparse/table.h"
 #include "ddl/origin/retry.h"
 #include "ddl/origin/rewrite.h"
-#include "ddl/trial/trial.h"
 #include "extensions/adopt.h"
 #include "extensions/apply.h"
 #include "extensions/record.h"
@@ -38,6 +37,7 @@
 #include "sequences/catalog.h"
 #include "sequences/ordered_apply.h"
 #include "sequences/ordered_catalog.h"
+#include "tables/object.h"
 #include "tables/table.h"
 
 /* Why table $1 only makes sense on one server. */

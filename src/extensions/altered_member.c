@@ -15,12 +15,12 @@
 #include "catalog/pg_type.h"
 #include "utils/builtins.h"
 
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/deparse/query.h"
 #include "ddl/origin/members.h"
 #include "extensions/altered_member.h"
 #include "extensions/record.h"
+#include "tables/object.h"
 
 /*
  * The members of replicated extensions with these names, each with its outline.  A member is 'suspect' unless it consists of

@@ -37,11 +37,9 @@
 #include "ddl/apply/temporary.h"
 #include "ddl/bindings/binding.h"
 #include "ddl/bindings/resolution.h"
-#include "ddl/catalog/cascade.h"
 #include "ddl/catalog/object_name.h"
 #include "ddl/catalog/object_use.h"
 #include "extensions/apply.h"
-#include "extensions/catalog.h"
 #include "extensions/dependency.h"
 #include "extensions/member.h"
 #include "extensions/owner.h"
@@ -52,6 +50,9 @@
 #include "gate/index_code.h"
 #include "gate/index_code_check.h"
 #include "session/yield.h"
+#include "tables/cascade.h"
+#include "tables/extension_member.h"
+#include "tables/object.h"
 #include "tables/table.h"
 
 bool paxos_runs_script = false;

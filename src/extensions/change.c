@@ -20,6 +20,7 @@
 #include "utils/builtins.h"
 
 #include "base/settings.h"
+#include "base/trial.h"
 #include "command/ddl_option.h"
 #include "ddl/apply/object.h"
 #include "ddl/bindings/loadable.h"
@@ -28,10 +29,8 @@
 #include "ddl/origin/object.h"
 #include "ddl/origin/object_statement.h"
 #include "ddl/origin/retry.h"
-#include "ddl/trial/trial.h"
 #include "extensions/adopt.h"
 #include "extensions/apply.h"
-#include "extensions/catalog.h"
 #include "extensions/change.h"
 #include "extensions/create.h"
 #include "extensions/owner.h"
@@ -39,6 +38,8 @@
 #include "extensions/script.h"
 #include "extensions/table.h"
 #include "session/wait.h"
+#include "tables/extension_member.h"
+#include "tables/object.h"
 #include "writeset/referred.h"
 
 typedef struct Change

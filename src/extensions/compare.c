@@ -27,10 +27,10 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/sql_function.h"
+#include "base/trial.h"
 #include "base/worker.h"
 #include "ddl/deparse/query.h"
 #include "ddl/origin/members.h"
-#include "ddl/trial/trial.h"
 #include "extensions/compare.h"
 #include "replicated/database.h"
 

@@ -18,12 +18,12 @@
 #include "catalog/pg_extension.h"
 
 #include "base/catalog_scan.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
-#include "extensions/catalog.h"
 #include "extensions/dependency.h"
 #include "extensions/record.h"
 #include "session/yield.h"
+#include "tables/extension_member.h"
+#include "tables/object.h"
 
 static bool
 is_replicated(const FormData_pg_depend *d)

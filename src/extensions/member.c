@@ -47,14 +47,13 @@
 #include "base/subtransaction.h"
 #include "ddl/apply/placeholder.h"
 #include "ddl/apply/statement.h"
-#include "ddl/catalog/cascade.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/deparse/function.h"
 #include "extensions/member.h"
 #include "extensions/member_settings.h"
-#include "privileges/acl.h"
-#include "roles/catalog_write.h"
+#include "tables/acl.h"
+#include "tables/cascade.h"
+#include "tables/object.h"
 
 #define ACL_FIELDS 4
 

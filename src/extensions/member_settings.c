@@ -26,12 +26,12 @@
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
-#include "ddl/catalog/cascade.h"
 #include "ddl/catalog/object_name.h"
 #include "ddl/deparse/catalog.h"
 #include "ddl/deparse/query.h"
-#include "extensions/catalog.h"
 #include "extensions/member_settings.h"
+#include "tables/cascade.h"
+#include "tables/extension_member.h"
 
 /* ---- statements ---- */
 

@@ -41,13 +41,13 @@
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "base/subtransaction.h"
-#include "ddl/catalog/cascade.h"
 #include "ddl/origin/members.h"
-#include "extensions/catalog.h"
 #include "extensions/on_members.h"
 #include "net/connection.h"
 #include "replicated/database.h"
 #include "session/wait.h"
+#include "tables/cascade.h"
+#include "tables/extension_member.h"
 
 /* The scripts of some take long. */
 #define PATIENCE_MS (60 * 1000)

@@ -24,12 +24,12 @@
 #include "command/ddl_option.h"
 #include "ddl/apply/statement.h"
 #include "ddl/bindings/local_extension.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
 #include "extensions/apply.h"
-#include "extensions/catalog.h"
 #include "extensions/owner.h"
 #include "extensions/record.h"
+#include "tables/extension_member.h"
+#include "tables/object.h"
 
 static Oid
 owner_of(Oid extension)

@@ -15,13 +15,13 @@
 #include "utils/builtins.h"
 
 #include "command/ddl_option.h"
-#include "ddl/catalog/object.h"
 #include "ddl/origin/object.h"
 #include "ddl/origin/retry.h"
 #include "extensions/owner.h"
 #include "extensions/reassign.h"
 #include "extensions/record.h"
 #include "session/wait.h"
+#include "tables/object.h"
 #include "writeset/referred.h"
 
 static bool

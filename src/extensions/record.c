@@ -3,7 +3,7 @@
  *	  Which extensions are replicated, and what belongs to them.
  *
  * A replicated extension has a row in paxos.object, so commands can need it like any object, and are retried if it has been
- * changed since their trial.  It is made by its script and not from a definition, so ddl/catalog/object.c does not list it.
+ * changed since their trial.  It is made by its script and not from a definition, so tables/object.c does not list it.
  *
  * No state but those rows.
  */
@@ -17,18 +17,12 @@
 #include "utils/lsyscache.h"
 
 #include "base/address_list.h"
-#include "ddl/catalog/cascade.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
 #include "extensions/record.h"
+#include "tables/cascade.h"
 #include "tables/number.h"
+#include "tables/object.h"
 #include "tables/table.h"
-
-int64
-paxos_extension_id(Oid extension)
-{
-	return paxos_object_recorded_id(ExtensionRelationId, extension);
-}
 
 int64
 paxos_extension_last_change(Oid extension)

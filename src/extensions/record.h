@@ -10,9 +10,6 @@
 
 #include "command/command.h"
 
-/* Its number, which is the same on every node.  0 for a local one, and for InvalidOid. */
-extern int64 paxos_extension_id(Oid extension);
-
 /* The number of the last command about it, or else its own.  0 for a local one. */
 extern int64 paxos_extension_last_change(Oid extension);
 

@@ -37,18 +37,18 @@
 
 #include "base/compat.h"
 #include "base/error.h"
+#include "base/trial.h"
 #include "ddl/apply/statement.h"
-#include "ddl/catalog/cascade.h"
-#include "ddl/catalog/object.h"
 #include "ddl/deparse/function.h"
 #include "ddl/deparse/query.h"
 #include "ddl/trial/scratch_name.h"
-#include "ddl/trial/trial.h"
 #include "extensions/member.h"
 #include "extensions/record.h"
 #include "extensions/replace.h"
-#include "privileges/acl.h"
 #include "session/yield.h"
+#include "tables/acl.h"
+#include "tables/cascade.h"
+#include "tables/object.h"
 #include "tables/table.h"
 
 static List *were_local = NIL; /* in TopTransactionContext */

@@ -36,6 +36,7 @@
 #include "extensions/replace.h"
 #include "extensions/restore.h"
 #include "snapshot/serve.h"
+#include "tables/object.h"
 #include "tables/table.h"
 
 /* Positions in the 'rest' of a part, all of whose texts are SQL. */

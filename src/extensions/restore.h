@@ -6,7 +6,7 @@
 #define PAXOS_EXTENSIONS_RESTORE_H
 
 #include "core/px_base.h"
-#include "ddl/catalog/object.h"
+#include "tables/object.h"
 
 typedef struct PaxosExtensionSource
 {

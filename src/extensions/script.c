@@ -21,9 +21,9 @@
 #include "utils/memutils.h"
 
 #include "base/stand_aside.h"
+#include "base/trial.h"
 #include "ddl/apply/statement.h"
 #include "ddl/deparse/query.h"
-#include "ddl/trial/trial.h"
 #include "extensions/apply.h"
 #include "extensions/script.h"
 

@@ -46,13 +46,14 @@
 #include "ddl/catalog/object_use.h"
 #include "ddl/deparse/query.h"
 #include "extensions/apply.h"
-#include "extensions/catalog.h"
 #include "extensions/owner.h"
 #include "extensions/record.h"
 #include "extensions/script.h"
 #include "extensions/snapshot.h"
 #include "replicated/database.h"
 #include "snapshot/schemas.h"
+#include "tables/extension_member.h"
+#include "tables/object.h"
 
 /* In the order of their creation, so that each follows those that it requires. */
 #define EXTENSIONS                                                                        \

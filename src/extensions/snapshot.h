@@ -7,7 +7,7 @@
 
 #include "nodes/pg_list.h"
 
-#include "ddl/catalog/object.h"
+#include "tables/object.h"
 
 /* Those of this node, as a list of PaxosObjectPart * without numbers. */
 extern List *paxos_deparse_extensions(void);

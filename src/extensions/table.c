@@ -26,8 +26,6 @@
 #include "convert/access_method.h"
 #include "convert/apply.h"
 #include "ddl/apply/statement.h"
-#include "ddl/catalog/cascade.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/deparse/query.h"
 #include "extensions/member.h"
@@ -35,6 +33,8 @@
 #include "extensions/table.h"
 #include "sequences/ordered_catalog.h"
 #include "session/yield.h"
+#include "tables/cascade.h"
+#include "tables/object.h"
 #include "tables/table.h"
 
 char *

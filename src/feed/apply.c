@@ -12,10 +12,10 @@
 #include "base/error.h"
 #include "ddl/apply/statement.h"
 #include "feed/apply.h"
-#include "feed/catalog.h"
 #include "feed/kv_version.h"
 #include "feed/record.h"
 #include "session/yield.h"
+#include "tables/recorded.h"
 #include "tables/table.h"
 
 /*

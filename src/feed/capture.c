@@ -23,8 +23,8 @@
 
 #include "base/secret_hash.h"
 #include "feed/capture.h"
-#include "feed/catalog.h"
 #include "feed/record.h"
+#include "tables/recorded.h"
 #include "tables/table.h"
 
 typedef struct PlaceKey

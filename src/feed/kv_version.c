@@ -7,7 +7,7 @@
  * versions agree on its rows, commands, dumps and snapshots; and a transaction cannot write the position of
  * its own commit into a row, for it has none before.
  *
- * They are kept while changes of paxos.kv are recorded (feed/catalog.c).  That begins at a slot, which all
+ * They are kept while changes of paxos.kv are recorded (tables/recorded.c).  That begins at a slot, which all
  * members carry out, and so does this.
  *
  * Owns: how they are kept.  Not its business: who reads them (feed/kv_view.c).
@@ -39,11 +39,11 @@
 #include "utils/snapmgr.h"
 
 #include "base/own_scan.h"
-#include "feed/catalog.h"
 #include "feed/kv_version.h"
 #include "replicated/own_table.h"
 #include "replicated/parts.h"
 #include "replicated/stored_form.h"
+#include "tables/recorded.h"
 #include "tables/table.h"
 
 /* The column of paxos.kv; src/sql/40-api.sql. */

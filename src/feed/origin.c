@@ -28,9 +28,9 @@
 #include "command/command.h"
 #include "ddl/origin/members.h"
 #include "ddl/origin/retry.h"
-#include "feed/catalog.h"
 #include "feed/position.h"
 #include "keyed/submit.h"
+#include "tables/recorded.h"
 #include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_record_changes);

@@ -25,8 +25,8 @@
 #include "base/shmem.h"
 #include "core/px_table.h"
 #include "core/px_value.h"
-#include "feed/catalog.h"
 #include "feed/position.h"
+#include "tables/recorded.h"
 #include "values/position.h"
 
 PG_FUNCTION_INFO_V1(paxos_own_position);

@@ -2,7 +2,7 @@
  * record.c
  *	  paxos.change: what became of the rows of recorded tables, in the order of the log.
  *
- * Owns: how changes are written.  Not its business: which tables are recorded (feed/catalog.c), who
+ * Owns: how changes are written.  Not its business: which tables are recorded (tables/recorded.c), who
  * reads them (feed/read.c), and when they go.
  *
  * Whoever changes a row of a recorded table writes down the row before and after, in the transaction
@@ -44,10 +44,10 @@
 #include "base/own_scan.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
-#include "feed/catalog.h"
 #include "feed/record.h"
 #include "replicated/own_table.h"
 #include "tables/readable.h"
+#include "tables/recorded.h"
 #include "tables/table.h"
 #include "values/row_json.h"
 

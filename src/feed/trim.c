@@ -38,10 +38,10 @@
 #include "base/own_scan.h"
 #include "base/settings.h"
 #include "base/shmem.h"
-#include "feed/catalog.h"
 #include "feed/record.h"
 #include "feed/retention.h"
 #include "feed/trim.h"
+#include "tables/recorded.h"
 #include "tables/table.h"
 
 /* In one transaction, at most. */

@@ -17,12 +17,12 @@
 
 #include "base/shmem.h"
 #include "base/sql_function.h"
-#include "feed/catalog.h"
 #include "feed/change_wait.h"
 #include "feed/position.h"
 #include "keyed/functions.h"
 #include "session/wait_state.h"
 #include "tables/readable.h"
+#include "tables/recorded.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
 

@@ -21,14 +21,14 @@
 #include "utils/lsyscache.h"
 
 #include "base/stand_aside.h"
-#include "ddl/catalog/stored_tree.h"
 #include "gate/domain_constant.h"
-#include "gate/function_catalog.h"
 #include "gate/function_names.h"
 #include "gate/function_objects.h"
 #include "tables/composite.h"
+#include "tables/function_catalog.h"
 #include "tables/origin_only.h"
 #include "tables/setting_use.h"
+#include "tables/stored_tree.h"
 #include "values/contrib.h"
 #include "values/portable.h"
 

@@ -31,10 +31,10 @@
 #include "base/error.h"
 #include "base/search_path.h"
 #include "base/stand_aside.h"
-#include "ddl/trial/trial.h"
+#include "base/trial.h"
 #include "gate/compiled_function.h"
 #include "gate/event_trigger.h"
-#include "gate/function_catalog.h"
+#include "tables/function_catalog.h"
 
 typedef struct Call
 {

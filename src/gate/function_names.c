@@ -32,13 +32,13 @@
 #include "base/address_list.h"
 #include "base/pattern.h"
 #include "ddl/bindings/reparse.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
-#include "extensions/catalog.h"
-#include "gate/function_catalog.h"
 #include "gate/function_names.h"
 #include "gate/function_objects.h"
 #include "gate/mention.h"
+#include "tables/extension_member.h"
+#include "tables/function_catalog.h"
+#include "tables/object.h"
 
 #define OPERATOR_CHARACTERS "+-*/<>=~!@#%^&|`?"
 

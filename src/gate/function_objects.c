@@ -24,15 +24,15 @@
 
 #include "base/address_list.h"
 #include "base/catalog_scan.h"
-#include "ddl/catalog/cascade.h"
 #include "ddl/catalog/changed_rows.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
-#include "extensions/catalog.h"
-#include "gate/function_catalog.h"
 #include "gate/function_names.h"
 #include "gate/function_objects.h"
+#include "tables/cascade.h"
 #include "tables/composite.h"
+#include "tables/extension_member.h"
+#include "tables/function_catalog.h"
+#include "tables/object.h"
 
 bool
 paxos_is_on_all_nodes(Oid class_id, Oid object_id)

@@ -59,18 +59,18 @@
 #include "base/compat.h"
 #include "base/pattern.h"
 #include "base/stand_aside.h"
+#include "base/trial.h"
 #include "base/worker_settings.h"
 #include "ddl/bindings/reparse.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
-#include "ddl/catalog/stored_tree.h"
-#include "ddl/trial/trial.h"
-#include "extensions/catalog.h"
-#include "gate/function_catalog.h"
 #include "gate/function_names.h"
 #include "gate/function_objects.h"
 #include "gate/function_rules.h"
+#include "tables/extension_member.h"
+#include "tables/function_catalog.h"
+#include "tables/object.h"
 #include "tables/setting_use.h"
+#include "tables/stored_tree.h"
 #include "values/contrib.h"
 #include "values/expression_rules.h"
 #include "values/portable.h"
@@ -325,19 +325,6 @@ joins_fixed_output(const Node *node)
 	return IsA(node, OpExpr) && (op->opfuncid == F_TEXTANYCAT || op->opfuncid == F_ANYTEXTCAT) &&
 		   has_fixed_output(exprType(linitial(op->args))) &&
 		   has_fixed_output(exprType(lsecond(op->args)));
-}
-
-/* The operator || for text and another type casts its operand when it is executed. */
-Oid
-paxos_hidden_cast_source(const Node *node)
-{
-	Node *operand = paxos_operand_cast_to_text(node);
-	Oid source = operand != NULL ? getBaseType(exprType(operand)) : InvalidOid;
-	Oid cast = OidIsValid(source) ? get_cast_oid(source, TEXTOID, true) : InvalidOid;
-
-	return cast >= FirstNormalObjectId && !paxos_extension_trusted(CastRelationId, cast)
-			   ? source
-			   : InvalidOid;
 }
 
 /* Is it a kind of expression whose calls check_functions_in_node() shows? */

@@ -47,9 +47,6 @@ extern bool paxos_function_is_stable_string(Oid function);
 /* Of an ordinary role's function, only those that it uses; none unless it qualifies.  Errors in its body are raised. */
 extern List *paxos_function_names_used(Oid function);
 
-/* If the node applies a user-defined cast to text that it does not show: the type of the operand.  Otherwise InvalidOid. */
-extern Oid paxos_hidden_cast_source(const Node *node);
-
 /* Could the value of the expression depend on the OID of a text search configuration or dictionary? */
 extern bool paxos_expression_exposes_oid(Node *expr);
 

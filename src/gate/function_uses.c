@@ -32,14 +32,14 @@
 
 #include "base/address_list.h"
 #include "base/stand_aside.h"
-#include "ddl/catalog/object.h"
-#include "extensions/catalog.h"
-#include "gate/function_catalog.h"
 #include "gate/function_names.h"
 #include "gate/function_objects.h"
 #include "gate/function_rules.h"
 #include "gate/function_uses.h"
 #include "gate/overload_trust.h"
+#include "tables/extension_member.h"
+#include "tables/function_catalog.h"
+#include "tables/object.h"
 
 typedef struct Uses
 {

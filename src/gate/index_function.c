@@ -64,17 +64,17 @@
 #include "base/invalidation.h"
 #include "base/stand_aside.h"
 #include "base/subtransaction.h"
+#include "base/trial.h"
 #include "base/worker_settings.h"
-#include "ddl/catalog/object.h"
-#include "ddl/trial/trial.h"
 #include "gate/compiled_function.h"
-#include "gate/function_catalog.h"
 #include "gate/function_names.h"
 #include "gate/function_objects.h"
 #include "gate/function_rules.h"
 #include "gate/function_uses.h"
 #include "gate/index_code.h"
 #include "gate/index_function.h"
+#include "tables/function_catalog.h"
+#include "tables/object.h"
 
 typedef struct Facts
 {

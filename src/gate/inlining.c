@@ -24,13 +24,13 @@
 #include "utils/typcache.h"
 
 #include "base/stand_aside.h"
-#include "gate/function_catalog.h"
 #include "gate/function_rules.h"
 #include "gate/index_function.h"
 #include "gate/inlining.h"
 #include "gate/user_code.h"
 #include "hooks/call_rewrite.h"
 #include "hooks/row_version.h"
+#include "tables/function_catalog.h"
 
 static Oid announced = InvalidOid;
 

@@ -2,7 +2,7 @@
  * overload_trust.c
  *	  Overloads that an index function finds only because of its implicit search path.
  *
- * A function without a search path of its own gets one with "public" (gate/function_catalog.c), although its callers
+ * A function without a search path of its own gets one with "public" (tables/function_catalog.c), although its callers
  * may avoid that schema.  A role with CREATE there could then choose the function's results, and read the indexed values by
  * whether a rebuild fails.  So an object in such a schema must not compete for a name with one that can have been meant,
  * unless the owner of the function or table trusts it anyway.
@@ -29,14 +29,14 @@
 
 #include "base/compat.h"
 #include "base/pattern.h"
-#include "ddl/catalog/cascade.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
-#include "gate/function_catalog.h"
 #include "gate/function_names.h"
 #include "gate/function_objects.h"
 #include "gate/index_code_check.h"
 #include "gate/overload_trust.h"
+#include "tables/cascade.h"
+#include "tables/function_catalog.h"
+#include "tables/object.h"
 
 /* The constructors of a range type belong to a superuser, but the owner of the type has chosen their name. */
 static Oid

@@ -3,7 +3,7 @@
  *	  Limits on users' functions while replicated DDL is tried or applied.
  *
  * Replicated DDL is parsed with a superuser's privileges: by the learner, and by a session that
- * makes copies of tables or runs DDL in a transaction (ddl/trial/trial.c).  Parsing can execute code,
+ * makes copies of tables or runs DDL in a transaction (base/trial.c).  Parsing can execute code,
  * because a constant such as '{1}'::some_domain[] is checked against the domain's constraints.
  * That is safe as long as the statement refers only to what was checked where it was issued.  The
  * two rules here cover the ways in which a user could change that in between.
@@ -55,20 +55,20 @@
 #include "base/error.h"
 #include "base/own_objects.h"
 #include "base/stand_aside.h"
+#include "base/trial.h"
 #include "base/utility.h"
-#include "ddl/catalog/object.h"
 #include "ddl/origin/explain.h"
-#include "ddl/trial/trial.h"
 #include "extensions/apply.h"
 #include "gate/domain_check.h"
 #include "gate/domain_constant.h"
 #include "gate/event_trigger.h"
-#include "gate/function_catalog.h"
 #include "gate/index_function.h"
 #include "gate/inlining.h"
 #include "gate/user_code.h"
 #include "guard/own_access.h"
 #include "replicated/database.h"
+#include "tables/function_catalog.h"
+#include "tables/object.h"
 #include "tables/table.h"
 
 /* ---- functions ---- */

@@ -34,7 +34,7 @@
 #include "utils/syscache.h"
 
 #include "base/stand_aside.h"
-#include "ddl/trial/trial.h"
+#include "base/trial.h"
 #include "hooks/call_rewrite.h"
 #include "hooks/row_version.h"
 #include "keyed/columns.h"

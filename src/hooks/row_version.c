@@ -45,10 +45,10 @@
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/stand_aside.h"
-#include "ddl/catalog/stored_tree.h"
-#include "gate/function_catalog.h"
 #include "hooks/row_digest.h"
 #include "hooks/row_version.h"
+#include "tables/function_catalog.h"
+#include "tables/stored_tree.h"
 #include "tables/table.h"
 
 #define XMIN_HINT                                                                                   \

@@ -34,9 +34,8 @@
 #include "base/built_in.h"
 #include "base/settings.h"
 #include "base/utility.h"
-#include "ddl/catalog/kinds.h"
 #include "ddl/bindings/altered_built_in.h"
-#include "ddl/catalog/object.h"
+#include "ddl/catalog/kinds.h"
 #include "ddl/catalog/object_name.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/origin/object_statement.h"
@@ -45,6 +44,7 @@
 #include "gate/index_code.h"
 #include "gate/index_code_check.h"
 #include "hooks/unreplicated.h"
+#include "tables/object.h"
 #include "tables/table.h"
 
 #define NEEDS_LIBRARY "It depends on a library that other nodes may lack."

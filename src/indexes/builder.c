@@ -3,7 +3,7 @@
  *	  The backend that builds an index on this node for CREATE INDEX CONCURRENTLY (indexes/concurrently.c).
  *
  * It runs PostgreSQL's own concurrent build, for which the learner is one more writer.  The index is pending from its
- * first transaction on (indexes/pending.c).  The last transaction leaves it invalid, and gives it the name that
+ * first transaction on (tables/pending_index.c).  The last transaction leaves it invalid, and gives it the name that
  * says that it is complete.
  *
  * The statement is parsed and executed as the owner of the table, under the limits on user code that apply to all
@@ -35,18 +35,18 @@
 #include "base/error.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
+#include "base/trial.h"
 #include "command/command.h"
 #include "ddl/apply/statement.h"
 #include "ddl/bindings/binding.h"
 #include "ddl/bindings/impostor.h"
 #include "ddl/bindings/needed_extension.h"
 #include "ddl/bindings/resolution.h"
-#include "ddl/trial/trial.h"
 #include "deadlocks/session.h"
 #include "indexes/builder.h"
 #include "indexes/member_calls.h"
-#include "indexes/pending.h"
 #include "session/wait.h"
+#include "tables/pending_index.h"
 #include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_sql_build_index);

@@ -3,7 +3,7 @@
  *	  CREATE INDEX CONCURRENTLY and DROP INDEX CONCURRENTLY on the origin.
  *
  * The index is built before anything is in the log.  Every member builds a pending index of its own
- * (indexes/builder.c), which affects no result (indexes/pending_rows.c).  Then an ordinary CREATE INDEX is sent that
+ * (indexes/builder.c), which affects no result (apply/pending_rows.c).  Then an ordinary CREATE INDEX is sent that
  * names it.  A node that has it complete only renames it at the slot.  Any other node builds the index there, with the
  * same result, and is the only one that lags meanwhile.
  *
@@ -43,17 +43,17 @@
 #include "ddl/bindings/binding.h"
 #include "ddl/bindings/resolution.h"
 #include "ddl/bindings/since_trial.h"
-#include "ddl/catalog/object.h"
 #include "ddl/origin/propagate.h"
 #include "ddl/origin/statement.h"
 #include "ddl/origin/transaction.h"
+#include "indexes/await_lockers.h"
 #include "indexes/concurrently.h"
 #include "indexes/member_calls.h"
-#include "indexes/pending.h"
 #include "session/wait.h"
-#include "table_locks/await_lockers.h"
 #include "table_locks/bypass.h"
 #include "table_locks/table_lock.h"
+#include "tables/object.h"
+#include "tables/pending_index.h"
 #include "tables/table.h"
 
 /* How long writers queue behind one request for the lock.  They then have four times as long for themselves. */

@@ -210,7 +210,7 @@ applies_command_of_1_4(void)
 		   paxos_execution.version >= PAXOS_VERSION_1_4;
 }
 
-/* A pending index is not valid.  It must prove that CREATE INDEX would succeed (indexes/pending_rows.c). */
+/* A pending index is not valid.  It must prove that CREATE INDEX would succeed (apply/pending_rows.c). */
 static bool
 can_reject_build(Relation index)
 {

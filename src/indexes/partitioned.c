@@ -31,15 +31,15 @@
 
 #include "base/compat.h"
 #include "command/command.h"
-#include "ddl/catalog/object.h"
 #include "ddl/deparse/query.h"
 #include "ddl/origin/members.h"
 #include "ddl/origin/partition_tree.h"
 #include "ddl/origin/statement.h"
-#include "indexes/library.h"
 #include "indexes/partitioned.h"
-#include "indexes/pending.h"
 #include "tables/foreign_key.h"
+#include "tables/library.h"
+#include "tables/object.h"
+#include "tables/pending_index.h"
 #include "tables/table.h"
 
 /* A name that a statement takes in the schema of a table . */

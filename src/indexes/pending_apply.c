@@ -1,6 +1,6 @@
 /*
  * pending_apply.c
- *	  Pending indexes (indexes/pending.c) in DDL and in the learner: they are adopted, or dropped.
+ *	  Pending indexes (tables/pending_index.c) in DDL and in the learner: they are adopted, or dropped.
  *
  * An index that nobody needs is dropped in the steps of PostgreSQL's DROP INDEX CONCURRENTLY: it becomes invalid,
  * then dead, and is then deleted.  Between two steps all transactions that had the table locked must have ended.  The
@@ -39,17 +39,17 @@
 #include "utils/syscache.h"
 
 #include "acceptor/log.h"
+#include "apply/pending_rows.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "command/ddl_option.h"
-#include "ddl/catalog/cascade.h"
-#include "ddl/catalog/object.h"
-#include "extensions/catalog.h"
-#include "indexes/pending.h"
 #include "indexes/pending_apply.h"
-#include "indexes/pending_rows.h"
 #include "session/yield.h"
 #include "table_locks/ddl_locks.h"
+#include "tables/cascade.h"
+#include "tables/extension_member.h"
+#include "tables/object.h"
+#include "tables/pending_index.h"
 #include "tables/table.h"
 
 #define LOOK_US UINT64CONST(100000)

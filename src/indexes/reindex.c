@@ -2,7 +2,7 @@
  * reindex.c
  *	  REINDEX CONCURRENTLY runs on one node, and must not affect the result of any command.
  *
- * It makes a copy of an index, which stays if it fails.  So the copy is marked as pending (indexes/pending.c).  When
+ * It makes a copy of an index, which stays if it fails.  So the copy is marked as pending (tables/pending_index.c).  When
  * PostgreSQL swaps the two indexes it swaps their dependencies, and the mark passes to the old one.
  *
  * It also gives the index a new OID.  A regclass constant keeps the old one, while its dependency moves to the new
@@ -31,12 +31,12 @@
 #include "utils/memutils.h"
 #include "utils/rel.h"
 
-#include "ddl/catalog/cascade.h"
 #include "ddl/catalog/object_use.h"
-#include "ddl/catalog/stored_tree.h"
-#include "indexes/pending.h"
 #include "indexes/reindex.h"
+#include "tables/cascade.h"
 #include "tables/foreign_key.h"
+#include "tables/pending_index.h"
+#include "tables/stored_tree.h"
 #include "tables/table.h"
 
 static bool running = false;

@@ -39,31 +39,6 @@ paxos_column_info(PaxosApplyTable *t, AttrNumber attnum)
 	return &t->info->columns[attnum - 1];
 }
 
-/* An input function may write into its argument, as pgvector's does, and the command's text goes into the digest. */
-static Datum
-read_copy(FmgrInfo *input, const char *text, Oid ioparam, int32 typmod)
-{
-	char *copy = text == NULL ? NULL : pstrdup(text);
-	Datum value = InputFunctionCall(input, copy, ioparam, typmod);
-
-	if (copy != NULL)
-		pfree(copy);
-	return value;
-}
-
-Datum
-paxos_column_value(PaxosColumnInfo *column, const PaxosColumn *c)
-{
-	/* even for NULL: a domain may refuse it */
-	return read_copy(&column->input, c->isnull ? NULL : c->text, column->ioparam, column->typmod);
-}
-
-Datum
-paxos_column_stored_value(PaxosColumnInfo *column, const PaxosColumn *c)
-{
-	return read_copy(&column->base_input, c->text, column->base_ioparam, column->base_typmod);
-}
-
 /* What assigning a value computed in the base type to the column does to it. */
 Datum
 paxos_column_fit(PaxosApplyTable *t, PaxosColumnInfo *column, Datum value)

@@ -14,15 +14,6 @@
 /* A column that a command may set; 22023 for any other. */
 extern PaxosColumnInfo *paxos_column_info(PaxosApplyTable *t, AttrNumber attnum);
 
-/* The value that a command gives. */
-extern Datum paxos_column_value(PaxosColumnInfo *column, const PaxosColumn *c);
-
-/*
- * The same for a value, not null, that a write set has taken from a stored row.  The constraints of
- * a domain are not checked: the row may be older than one that is NOT VALID.
- */
-extern Datum paxos_column_stored_value(PaxosColumnInfo *column, const PaxosColumn *c);
-
 /* What assigning a value computed in the base type to the column does to it. */
 extern Datum paxos_column_fit(PaxosApplyTable *t, PaxosColumnInfo *column, Datum value);
 

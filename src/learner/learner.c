@@ -15,7 +15,7 @@
  *	stuck		the slot after the watermark cannot be applied here; retried with
  *				back-off, and said in the log and in paxos.status, until it succeeds
  *				or its command is failed (learner/failure.c).
- *				Among the reasons: indexes that may be out of order (indexes/library.c)
+ *				Among the reasons: indexes that may be out of order (tables/library.c)
  *
  * A crash of this process alone loses results that were committed and not yet
  * delivered: their sessions' outcome is unknown, and the next life says so
@@ -56,26 +56,26 @@
 #include "ddl/deparse/suspect.h"
 #include "ddl/origin/not_null_compare.h"
 #include "extensions/compare.h"
-#include "indexes/library.h"
 #include "indexes/pending_apply.h"
-#include "indexes/time_zones.h"
 #include "learner/catchup.h"
 #include "learner/failure.h"
 #include "learner/learner.h"
 #include "learner/slots.h"
 #include "learner/state.h"
 #include "learner/temporary.h"
+#include "learner/witness_roles.h"
 #include "parallel_apply/leader.h"
 #include "replicated/closed.h"
 #include "replicated/parts.h"
-#include "roles/witness.h"
-#include "session/missed_ddl.h"
 #include "session/doomed.h"
+#include "session/missed_ddl.h"
 #include "session/queue.h"
 #include "session/running_command.h"
 #include "snapshot/load.h"
 #include "snapshot/source.h"
 #include "table_locks/held.h"
+#include "tables/library.h"
+#include "tables/time_zones.h"
 
 #define IDLE_LOOK_MS 1000   /* no cluster, or newly come: look again */
 #define NEWCOMER_LOOK_MS 50 /* has the leader come? */

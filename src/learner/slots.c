@@ -48,6 +48,7 @@
 
 #include "acceptor/divergence.h"
 #include "acceptor/log.h"
+#include "acceptor/staleness.h"
 #include "acceptor/truncate.h"
 #include "apply/command.h"
 #include "apply/execute.h"
@@ -62,7 +63,6 @@
 #include "base/stand_aside.h"
 #include "ddl/origin/propagate.h"
 #include "feed/change_wait.h"
-#include "indexes/library.h"
 #include "learner/ahead.h"
 #include "learner/catchup.h"
 #include "learner/failure.h"
@@ -71,7 +71,6 @@
 #include "learner/temporary.h"
 #include "logical/decoding.h"
 #include "parallel_apply/leader.h"
-#include "reads/staleness.h"
 #include "replicated/closed.h"
 #include "replicated/database.h"
 #include "replicated/history.h"
@@ -87,6 +86,7 @@
 #include "session/yield.h"
 #include "snapshot/load.h"
 #include "table_locks/held.h"
+#include "tables/library.h"
 
 /* One transaction takes no more than this, so that results and the watermark
  * keep moving while the learner is far behind. */

@@ -62,7 +62,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
-#include "ddl/trial/trial.h"
+#include "base/trial.h"
 #include "leases/advisory.h"
 #include "leases/advisory_fence.h"
 #include "leases/advisory_undo.h"

@@ -39,8 +39,8 @@
 
 #include "base/own_objects.h"
 #include "gate/compiled_function.h"
-#include "gate/function_catalog.h"
 #include "leases/cascade.h"
+#include "tables/function_catalog.h"
 
 typedef struct Owner
 {

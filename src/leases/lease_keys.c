@@ -17,8 +17,8 @@
 #include "access/table.h"
 
 #include "leases/lease_keys.h"
+#include "tables/row_key.h"
 #include "tables/table.h"
-#include "values/row_key.h"
 
 #define MAX_KEYS 256
 

@@ -4,7 +4,7 @@
  *
  * The origin of a transaction must know that, because a write set otherwise has only the net effect.  The answer may be
  * "yes" in vain, which costs some space in the log.  So it becomes "no" only when all members have answered
- * (logical/ask_members.c).
+ * (proposer/ask_decoding.c).
  *
  * State: the answer, in shared memory.  While it is "yes", a file exists, so that a node which restarts remembers a member
  * that is down.

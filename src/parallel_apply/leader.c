@@ -184,7 +184,7 @@ look_after(PaxosJob *job)
 		free_job(job);
 	}
 	else if (paxos_learner.library_changed)
-		end_job(job); /* indexes may be out of order (indexes/library.c) */
+		end_job(job); /* indexes may be out of order (tables/library.c) */
 	else if (announced && state == PX_JOB_REQUESTED)
 		start_worker(job);
 }

@@ -11,9 +11,9 @@
  */
 #include "postgres.h"
 
-#include "ddl/catalog/object.h"
-#include "privileges/acl.h"
 #include "privileges/defaults.h"
+#include "tables/acl.h"
+#include "tables/object.h"
 
 void
 paxos_default_privileges_of_owner(const ObjectAddress *object)

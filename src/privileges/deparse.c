@@ -11,9 +11,9 @@
 #include "catalog/pg_type.h"
 #include "utils/builtins.h"
 
-#include "ddl/catalog/object.h"
 #include "ddl/deparse/query.h"
 #include "privileges/deparse.h"
+#include "tables/object.h"
 
 /*
  * 'acls' is a query that returns, for each ACL: the object as GRANT names it, the column or null,

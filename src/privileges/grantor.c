@@ -29,9 +29,9 @@
 #include "utils/syscache.h"
 
 #include "base/compat.h"
-#include "ddl/catalog/object.h"
-#include "privileges/acl.h"
 #include "privileges/grantor.h"
+#include "tables/acl.h"
+#include "tables/object.h"
 
 /* The object itself or one of its columns.  PostgreSQL chooses a grantor for each. */
 typedef struct Target

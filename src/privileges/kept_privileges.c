@@ -22,12 +22,12 @@
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 
-#include "ddl/catalog/object.h"
 #include "ddl/deparse/query.h"
 #include "ddl/origin/members.h"
-#include "privileges/acl.h"
 #include "privileges/deparse.h"
 #include "privileges/kept_privileges.h"
+#include "tables/acl.h"
+#include "tables/object.h"
 #include "tables/table.h"
 
 /* The entries in the ACLs of table $1, its sequences and its columns. */

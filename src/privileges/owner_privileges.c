@@ -25,12 +25,12 @@
 #include "base/search_path.h"
 #include "base/stand_aside.h"
 #include "base/subtransaction.h"
+#include "base/trial.h"
 #include "ddl/apply/statement.h"
-#include "ddl/catalog/object.h"
 #include "ddl/origin/retry.h"
-#include "ddl/trial/trial.h"
-#include "extensions/catalog.h"
 #include "privileges/owner_privileges.h"
+#include "tables/extension_member.h"
+#include "tables/object.h"
 #include "tables/table.h"
 
 /* The role of CREATE TABLE becomes the owner. */

@@ -4,7 +4,7 @@
  *
  * A privilege keeps the grantor that it has on the source.  Otherwise a later REVOKE by that role, or of its grant
  * option, would take it away on the other nodes only.  GRANT cannot do that in all cases, so those of other grantors than
- * the owner are written into the ACL (privileges/acl.c).  One that rests on a role that this node lacks is left out.
+ * the owner are written into the ACL (tables/acl.c).  One that rests on a role that this node lacks is left out.
  *
  * No state; all is part of the transaction that loads the snapshot.
  */
@@ -22,10 +22,10 @@
 
 #include "base/text_digest.h"
 #include "ddl/apply/statement.h"
-#include "ddl/catalog/object.h"
-#include "privileges/acl.h"
 #include "privileges/snapshot.h"
 #include "sequences/apply.h"
+#include "tables/acl.h"
+#include "tables/object.h"
 
 /* The sequence of a table is named by its column. */
 static GrantStmt *

@@ -5,7 +5,7 @@
  * Some waits come before it is known whether the client wants a consensus table: at login, and before a
  * statement is parsed.  They should hide an election or a moment of lag from applications, but must not
  * hinder monitoring and repair on a node that is in real trouble.  So they end with a grace period, which
- * counts from the last moment at which the node was up to date (reads/staleness.c), not from the start
+ * counts from the last moment at which the node was up to date (acceptor/staleness.c), not from the start
  * of the wait.  After it the node is unavailable, and nobody waits until it has caught up by itself.
  *
  * No state.
@@ -19,6 +19,7 @@
 #include "utils/timestamp.h"
 
 #include "acceptor/log.h"
+#include "acceptor/staleness.h"
 #include "base/idle_node.h"
 #include "base/settings.h"
 #include "base/shmem.h"
@@ -26,7 +27,6 @@
 #include "ddl/origin/propagate.h"
 #include "net/connection.h"
 #include "reads/availability.h"
-#include "reads/staleness.h"
 #include "session/fitness.h"
 #include "session/missed_ddl.h"
 #include "session/wait.h"

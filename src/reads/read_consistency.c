@@ -57,7 +57,7 @@
  * All this describes paxos.transparent_reads = off.  With it on, a linearizable read differs as follows:
  *
  * - Some waits come before the statement is parsed, and a client's statement waits once at most
- *   (reads/transparent_read.c).  One that locks a row by its key may not wait at all (row_locks/point_read.c).
+ *   (reads/transparent_read.c).  One that locks a row by its key may not wait at all (reads/point_read.c).
  * - The statement also sees the DDL that was acknowledged before it (reads/definitions.c).
  * - Checks of foreign keys wait like other queries.  INSERT and COPY FROM wait for their checks of unique
  *   keys, unless the locks on new keys see to that (paxos.row_locks = cluster).
@@ -92,15 +92,15 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
-#include "ddl/trial/trial.h"
+#include "base/trial.h"
 #include "leases/fence.h"
 #include "net/connection.h"
 #include "reads/definitions.h"
+#include "reads/point_read.h"
 #include "reads/read_consistency.h"
 #include "reads/read_snapshot.h"
 #include "reads/transparent_read.h"
 #include "replicated/watermark.h"
-#include "row_locks/point_read.h"
 #include "session/missed_ddl.h"
 #include "session/wait.h"
 #include "tables/table.h"
@@ -518,7 +518,7 @@ can_defer_wait(const QueryDesc *query)
 		   paxos_is_point_read(query->plannedstmt);
 }
 
-/* Wait if the query needs it.  True: that is left to row_locks/point_read.c. */
+/* Wait if the query needs it.  True: that is left to reads/point_read.c. */
 static bool
 wait_before_start(QueryDesc *query)
 {

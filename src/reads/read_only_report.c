@@ -24,10 +24,10 @@
 #include "base/flag.h"
 #include "base/settings.h"
 #include "base/shmem.h"
-#include "drain/state.h"
 #include "reads/availability.h"
 #include "reads/read_only_report.h"
 #include "replicated/closed.h"
+#include "session/draining.h"
 #include "session/fitness.h"
 
 static bool logged_in = false;

@@ -22,7 +22,6 @@
 #include "base/clusters.h"
 #include "base/once.h"
 #include "base/settings.h"
-#include "feed/catalog.h"
 #include "feed/kv_version.h"
 #include "feed/record.h"
 #include "replicated/parts.h"
@@ -32,6 +31,7 @@
 #include "session/doomed.h"
 #include "session/queue.h"
 #include "tables/number.h"
+#include "tables/recorded.h"
 #include "tables/table.h"
 
 typedef struct Turn

@@ -24,7 +24,7 @@
  *
  * The session that issues a change comes here, too.  PostgreSQL has changed its catalogs already.
  *
- * State: whether a witness has to fetch the roles (roles/witness.c).
+ * State: whether a witness has to fetch the roles (learner/witness_roles.c).
  */
 #include "postgres.h"
 

@@ -37,7 +37,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
-#include "ddl/trial/trial.h"
+#include "base/trial.h"
 #include "row_locks/access_method.h"
 #include "row_locks/lock_key.h"
 #include "row_locks/transaction.h"

@@ -3,7 +3,7 @@
  *	  The keys by which rows and unique values are locked across nodes.
  *
  * A key is a digest of the table's number and of a row's values in one unique index.  A row is locked by its key
- * in the primary key, or else by its identity (tables/row_identity.c).  Unlike the keys of write sets (values/row_key.c), which are a stored format, these
+ * in the primary key, or else by its identity (tables/row_identity.c).  Unlike the keys of write sets (tables/row_key.c), which are a stored format, these
  * evaluate index expressions and predicates, so that unrelated rows do not wait for each other.
  *
  * Equal values must give equal keys on every node.  A column is left out if that is not certain: because of its
@@ -37,12 +37,12 @@
 #include "base/invalidation.h"
 #include "base/once.h"
 #include "base/version.h"
-#include "ddl/catalog/stored_tree.h"
 #include "row_locks/lock_key.h"
 #include "tables/row_identity.h"
+#include "tables/row_key.h"
 #include "tables/setting_use.h"
+#include "tables/stored_tree.h"
 #include "tables/table.h"
-#include "values/row_key.h"
 
 /* For the expressions and the predicate of an index.  All of it is in the memory of 'estate'. */
 typedef struct Evaluator

@@ -47,8 +47,8 @@
 #include "row_locks/locking_clause.h"
 #include "row_locks/queue.h"
 #include "session/hot_rows.h"
+#include "tables/row_key.h"
 #include "tables/table.h"
-#include "values/row_key.h"
 
 /* A statement that finds more rows taken waits for the others at the row: locks take room that all share. */
 #define MOST_LOCKS 16

@@ -13,9 +13,9 @@
 #include "storage/ipc.h"
 #include "utils/lsyscache.h"
 
-#include "extensions/catalog.h"
 #include "schedulers/leader.h"
 #include "schedulers/partman.h"
+#include "tables/extension_member.h"
 #include "tables/table.h"
 
 /* Its master gives up for ten minutes if it finds that a new worker has ended already. */

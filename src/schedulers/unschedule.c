@@ -23,9 +23,9 @@
 #include "utils/syscache.h"
 
 #include "base/own_objects.h"
-#include "ddl/catalog/object.h"
 #include "schedulers/cron.h"
 #include "schedulers/unschedule.h"
+#include "tables/object.h"
 
 static bool
 is_unschedule(Oid function)

@@ -18,7 +18,7 @@
 #include "sequences/alter.h"
 #include "sequences/catalog.h"
 #include "sequences/deparse.h"
-#include "sequences/owned_catalog.h"
+#include "tables/owned_sequences.h"
 #include "tables/table.h"
 
 /* OIDs in TopTransactionContext, if 'unlocked_in' is the current transaction. */

@@ -27,7 +27,6 @@
 #include "ddl/apply/names.h"
 #include "ddl/apply/object.h"
 #include "ddl/apply/statement.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_name.h"
 #include "ddl/catalog/object_use.h"
 #include "sequences/apply.h"
@@ -35,6 +34,8 @@
 #include "sequences/ordered_apply.h"
 #include "sequences/ordered_catalog.h"
 #include "session/yield.h"
+#include "tables/object.h"
+#include "tables/owned_sequences.h"
 #include "tables/table.h"
 
 /* ------------------------------------------------------------------

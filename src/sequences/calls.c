@@ -39,8 +39,7 @@
 #include "base/builtin_call.h"
 #include "base/compat.h"
 #include "base/stand_aside.h"
-#include "ddl/trial/trial.h"
-#include "extensions/record.h"
+#include "base/trial.h"
 #include "hooks/call_rewrite.h"
 #include "row_locks/access_method.h"
 #include "row_locks/lock_key.h"
@@ -54,6 +53,7 @@
 #include "sequences/mode.h"
 #include "sequences/nextval.h"
 #include "sequences/ordered_catalog.h"
+#include "tables/object.h"
 #include "tables/table.h"
 #include "writeset/propose.h"
 

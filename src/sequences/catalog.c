@@ -36,7 +36,7 @@
 #include "base/shmem.h"
 #include "sequences/catalog.h"
 #include "sequences/ordered_catalog.h"
-#include "sequences/owned_catalog.h"
+#include "tables/owned_sequences.h"
 #include "tables/table.h"
 
 /* What it would count in if there were one node. */
@@ -283,24 +283,6 @@ paxos_sequence_to_interleaved(Oid sequence)
  * Numbers
  * ------------------------------------------------------------------
  */
-
-Oid
-paxos_sequence_of_column(Oid table, const char *column, bool identity)
-{
-	ListCell *lc;
-
-	foreach (lc, paxos_sequence_parts(table))
-	{
-		Oid owner;
-		int32 attnum;
-
-		if (sequenceIsOwned(lfirst_oid(lc), identity ? DEPENDENCY_INTERNAL : DEPENDENCY_AUTO,
-							&owner, &attnum) &&
-			attnum == get_attnum(table, column))
-			return lfirst_oid(lc);
-	}
-	return InvalidOid;
-}
 
 FormData_pg_sequence
 paxos_sequence_options(Oid sequence)

@@ -33,12 +33,6 @@ extern void paxos_sequence_become(Oid sequence, const CreateSeqStmt *definition)
 /* It is changed by a statement of a command: such a definition, or RESTART. */
 extern void paxos_sequence_change(const ObjectAddress *object, Node *stmt);
 
-/*
- * The sequence of an identity column, or else the one that the column owns; InvalidOid if there is
- * none.  A column that was serial before it got an identity has both.
- */
-extern Oid paxos_sequence_of_column(Oid table, const char *column, bool identity);
-
 /* A change of mode, at its slot.  'start' becomes START. */
 extern void paxos_sequence_to_ordered(Oid sequence, int64 start);
 extern void paxos_sequence_to_interleaved(Oid sequence);

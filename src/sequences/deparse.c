@@ -20,7 +20,7 @@
 #include "sequences/catalog.h"
 #include "sequences/deparse.h"
 #include "sequences/ordered_catalog.h"
-#include "sequences/owned_catalog.h"
+#include "tables/owned_sequences.h"
 #include "tables/table.h"
 
 /* Every node must find a first number. */

@@ -49,13 +49,14 @@
 #include "utils/syscache.h"
 
 #include "base/invalidation.h"
-#include "ddl/catalog/object.h"
 #include "ddl/deparse/query.h"
 #include "ddl/deparse/table_query.h"
 #include "sequences/catalog.h"
 #include "sequences/follow.h"
 #include "sequences/ordered_catalog.h"
 #include "session/yield.h"
+#include "tables/object.h"
+#include "tables/owned_sequences.h"
 #include "tables/readable.h"
 #include "tables/table.h"
 

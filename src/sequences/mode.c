@@ -35,7 +35,6 @@
 #include "base/flag.h"
 #include "base/require.h"
 #include "base/settings.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/origin/members.h"
 #include "ddl/origin/retry.h"
@@ -48,6 +47,7 @@
 #include "sequences/ordered_apply.h"
 #include "sequences/ordered_deparse.h"
 #include "session/wait.h"
+#include "tables/object.h"
 #include "tables/table.h"
 #include "writeset/propose.h"
 

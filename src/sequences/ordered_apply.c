@@ -18,6 +18,7 @@
 #include "sequences/ordered_apply.h"
 #include "sequences/ordered_catalog.h"
 #include "session/yield.h"
+#include "tables/owned_sequences.h"
 
 uint64
 paxos_ordered_seed_of(const PaxosDdlOp *op)

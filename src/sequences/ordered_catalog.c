@@ -39,9 +39,9 @@
 #include "base/invalidation.h"
 #include "base/settings.h"
 #include "base/stand_aside.h"
-#include "ddl/catalog/object.h"
 #include "sequences/catalog.h"
 #include "sequences/ordered_catalog.h"
+#include "tables/object.h"
 #include "tables/table.h"
 
 /* Columns, as in src/sql/1.2/50-sequences.sql, from 0. */

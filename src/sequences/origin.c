@@ -43,8 +43,6 @@
 #include "command/command.h"
 #include "convert/conversion_lock.h"
 #include "convert/convertible.h"
-#include "ddl/catalog/matview.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_name.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/deparse/table.h"
@@ -61,8 +59,10 @@
 #include "sequences/nextval.h"
 #include "sequences/ordered_catalog.h"
 #include "sequences/origin.h"
-#include "sequences/owned_catalog.h"
 #include "tables/inheritance.h"
+#include "tables/matview.h"
+#include "tables/object.h"
+#include "tables/owned_sequences.h"
 #include "tables/table.h"
 
 /* ------------------------------------------------------------------

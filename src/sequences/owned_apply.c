@@ -1,6 +1,6 @@
 /*
  * owned_apply.c
- *	  OWNED BY of sequences that are replicated objects (sequences/owned_catalog.c), at a slot or from a snapshot.
+ *	  OWNED BY of sequences that are replicated objects (tables/owned_sequences.c), at a slot or from a snapshot.
  *
  * The origin has checked that the sequence and the table have the same owner and schema, and both are as they were then.
  * Only the dependency is recorded here.  ALTER SEQUENCE would also lock the sequence as nextval() does.
@@ -17,11 +17,11 @@
 
 #include "convert/access_method.h"
 #include "ddl/apply/temporary.h"
-#include "ddl/catalog/object.h"
+#include "ddl/catalog/object_order.h"
 #include "ddl/catalog/object_use.h"
 #include "sequences/owned_apply.h"
-#include "sequences/owned_catalog.h"
-#include "snapshot/object_order.h"
+#include "tables/object.h"
+#include "tables/owned_sequences.h"
 #include "tables/table.h"
 
 List *

@@ -2,7 +2,7 @@
  * serial.c
  *	  The sequence of a serial column becomes a replicated object, for a statement that needs one.
  *
- * As a part of its table (sequences/owned_catalog.c), such a sequence serves only the default of its integer column.  A
+ * As a part of its table (tables/owned_sequences.c), such a sequence serves only the default of its integer column.  A
  * statement that goes beyond that is preceded by a command that gives the sequence a number.  Nothing else changes, so
  * it does not matter if the statement then fails.
  *
@@ -32,10 +32,10 @@
 #include "ddl/origin/retry.h"
 #include "sequences/ordered_catalog.h"
 #include "sequences/origin.h"
-#include "sequences/owned_catalog.h"
 #include "sequences/serial.h"
 #include "tables/inheritance.h"
 #include "tables/not_null.h"
+#include "tables/owned_sequences.h"
 #include "tables/table.h"
 
 /* ------------------------------------------------------------------

@@ -37,7 +37,6 @@
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "command/command.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/origin/restore.h"
 #include "ddl/origin/retry.h"
@@ -45,6 +44,7 @@
 #include "sequences/follow.h"
 #include "sequences/nextval.h"
 #include "sequences/setval.h"
+#include "tables/object.h"
 #include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_setval);

@@ -31,9 +31,9 @@
 #include "sequences/catalog.h"
 #include "sequences/ordered_catalog.h"
 #include "sequences/ordered_deparse.h"
-#include "sequences/owned_catalog.h"
 #include "sequences/snapshot.h"
 #include "session/yield.h"
+#include "tables/owned_sequences.h"
 #include "tables/table.h"
 
 typedef struct Sequence

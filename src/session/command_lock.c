@@ -14,9 +14,9 @@
  */
 #include "postgres.h"
 
-#include "ddl/catalog/object.h"
 #include "session/command_lock.h"
 #include "tables/number.h"
+#include "tables/object.h"
 #include "tables/table.h"
 
 typedef struct CommandLock

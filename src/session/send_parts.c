@@ -26,11 +26,11 @@
 
 #include "base/compat.h"
 #include "base/once.h"
+#include "base/trial.h"
 #include "command/command.h"
 #include "command/compress.h"
 #include "command/kept_value.h"
 #include "command/result.h"
-#include "ddl/trial/trial.h"
 #include "session/send_parts.h"
 #include "session/wait.h"
 #include "tables/origin_only.h"

@@ -53,13 +53,13 @@
 #include "base/own_objects.h"
 #include "base/settings.h"
 #include "base/shmem.h"
-#include "ddl/catalog/cascade.h"
 #include "session/doomed.h"
 #include "session/queue.h"
 #include "session/terminate.h"
 #include "session/unblock.h"
 #include "session/watchdog.h"
 #include "session/yield.h"
+#include "tables/cascade.h"
 #include "tables/table.h"
 
 /* A session that keeps blocking for this long is terminated.  One that has stopped for this long is forgotten. */

@@ -34,12 +34,12 @@
 #include "base/shmem.h"
 #include "base/sql_function.h"
 #include "command/compress.h"
-#include "reads/read_lease.h"
 #include "session/cells.h"
 #include "session/doomed.h"
 #include "session/fitness.h"
 #include "session/group_commit.h"
 #include "session/late_cancel.h"
+#include "session/read_lease.h"
 #include "session/wait.h"
 #include "session/wait_state.h"
 

@@ -16,7 +16,7 @@
  * would never find a busy table so, however many are ended.)  Sessions that wait for the log hold no
  * lock on a consensus table (session/queue.h), so none of them is hit.  What cannot
  * be ended, a prepared transaction, makes an error of the surroundings: the slot
- * is tried again, with an alarm.  The sender of a snapshot is waited for (snapshot/sender_locks.c).
+ * is tried again, with an alarm.  The sender of a snapshot is waited for (session/sender_locks.c).
  *
  * The learner and parallel apply workers call this, and session/unblock.c on the learner's behalf.  No state.
  */
@@ -49,11 +49,11 @@
 #include "session/blockers.h"
 #include "session/doomed.h"
 #include "session/row_handover.h"
+#include "session/sender_locks.h"
 #include "session/terminate.h"
 #include "session/wake.h"
 #include "session/watchdog.h"
 #include "session/yield.h"
-#include "snapshot/sender_locks.h"
 #include "table_locks/bypass.h"
 #include "tables/table.h"
 

@@ -21,13 +21,13 @@
 #include "utils/syscache.h"
 
 #include "base/error.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_name.h"
+#include "ddl/catalog/object_order.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/deparse/object.h"
 #include "extensions/snapshot.h"
 #include "snapshot/compare.h"
-#include "snapshot/object_order.h"
+#include "tables/object.h"
 #include "tables/table.h"
 
 /* The snapshot that is being loaded moves names that definitions use, so equal text can mean other objects. */

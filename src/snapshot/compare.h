@@ -7,7 +7,7 @@
 
 #include "catalog/objectaddress.h"
 
-#include "ddl/catalog/object.h"
+#include "tables/object.h"
 
 /* Returns the statements of its definition. */
 extern List *paxos_parse_object_part(const PaxosObjectPart *part, ObjectType *type, Node **name);

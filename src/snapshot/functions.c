@@ -41,12 +41,12 @@
 #include "ddl/apply/placeholder.h"
 #include "ddl/apply/target_schema.h"
 #include "ddl/bindings/binding.h"
-#include "ddl/catalog/object.h"
 #include "ddl/deparse/function.h"
 #include "ddl/deparse/query.h"
 #include "ddl/trial/scratch_name.h"
 #include "snapshot/functions.h"
 #include "snapshot/serve.h"
+#include "tables/object.h"
 
 #define CREATE "CREATE OR REPLACE FUNCTION "
 #define COPY_IF_MISSING "BEGIN IF to_regprocedure("

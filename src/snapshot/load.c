@@ -80,11 +80,11 @@
 #include "ddl/apply/not_null_older.h"
 #include "ddl/apply/origin_only.h"
 #include "ddl/apply/placeholder.h"
+#include "ddl/apply/replace_table.h"
 #include "ddl/apply/statement.h"
 #include "ddl/bindings/binding.h"
 #include "ddl/bindings/impostor.h"
 #include "ddl/bindings/snapshot_calls.h"
-#include "ddl/catalog/object.h"
 #include "ddl/deparse/query.h"
 #include "ddl/trial/scratch_name.h"
 #include "extensions/dependency.h"
@@ -114,7 +114,7 @@
 #include "snapshot/progress.h"
 #include "snapshot/schemas.h"
 #include "snapshot/source.h"
-#include "snapshot/table.h"
+#include "tables/object.h"
 #include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_resync);

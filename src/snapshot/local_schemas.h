@@ -7,7 +7,7 @@
 
 #include "nodes/pg_list.h"
 
-#include "ddl/catalog/object.h"
+#include "tables/object.h"
 
 /* On the source: a PaxosObjectPart without a number for each local schema of these objects and of the tables, and each of their owners. */
 extern List *paxos_deparse_local_schemas(const List *objects);

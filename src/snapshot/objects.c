@@ -1,6 +1,6 @@
 /*
  * objects.c
- *	  Objects that exist on every node (ddl/catalog/object.c) as a snapshot brings them: given, and
+ *	  Objects that exist on every node (tables/object.c) as a snapshot brings them: given, and
  *	  loaded; and given up by a node that leaves.
  *
  * Definitions are read from the catalogs, which show them as they are now and not as of the
@@ -70,15 +70,13 @@
 #include "ddl/apply/temporary.h"
 #include "ddl/bindings/binding.h"
 #include "ddl/bindings/loadable.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_name.h"
+#include "ddl/catalog/object_order.h"
 #include "ddl/catalog/object_use.h"
-#include "ddl/catalog/stored_tree.h"
 #include "ddl/deparse/object.h"
 #include "ddl/trial/scratch_name.h"
 #include "extensions/record.h"
 #include "extensions/snapshot.h"
-#include "privileges/acl.h"
 #include "privileges/snapshot.h"
 #include "sequences/catalog.h"
 #include "sequences/ordered_apply.h"
@@ -86,12 +84,14 @@
 #include "session/yield.h"
 #include "snapshot/compare.h"
 #include "snapshot/local_schemas.h"
-#include "snapshot/object_order.h"
 #include "snapshot/objects.h"
 #include "snapshot/schemas.h"
 #include "snapshot/serve.h"
 #include "snapshot/type_range.h"
+#include "tables/acl.h"
+#include "tables/object.h"
 #include "tables/origin_only.h"
+#include "tables/stored_tree.h"
 #include "tables/table.h"
 
 /* ------------------------------------------------------------------

@@ -1,6 +1,6 @@
 /*
  * objects.h
- *	  Objects that exist on every node (ddl/catalog/object.c) as a snapshot brings them: given, and
+ *	  Objects that exist on every node (tables/object.c) as a snapshot brings them: given, and
  *	  loaded; and given up by a node that leaves.
  */
 #ifndef PAXOS_SNAPSHOT_OBJECTS_H

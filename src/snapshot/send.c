@@ -71,8 +71,8 @@
 #include "base/sql_function.h"
 #include "base/stand_aside.h"
 #include "base/version.h"
+#include "ddl/apply/replace_table.h"
 #include "ddl/bindings/snapshot_calls.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/row_type.h"
 #include "ddl/deparse/inheritance.h"
 #include "ddl/deparse/not_null.h"
@@ -96,8 +96,8 @@
 #include "snapshot/schemas.h"
 #include "snapshot/send.h"
 #include "snapshot/serve.h"
-#include "snapshot/table.h"
 #include "tables/foreign_key.h"
+#include "tables/object.h"
 #include "tables/table.h"
 
 /* So many tables are described by one query.  Planning it costs more than running it for a hundred. */

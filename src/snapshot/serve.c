@@ -4,7 +4,7 @@
  *
  * The receiver can be busy with one index for an hour, or stand still.  DDL must not wait for that.  So the sender never
  * sleeps on its socket: it queues its answer, and until that has left and the next request has come, it spools the tables
- * that others wait for (snapshot/rows.c, snapshot/sender_locks.c).  The receiver notices nothing of this, and
+ * that others wait for (snapshot/rows.c, session/sender_locks.c).  The receiver notices nothing of this, and
  * finds the DDL in the log.
  *
  * No table is released until all have been described, because their definitions refer to each other.
@@ -31,8 +31,8 @@
 #include "base/error.h"
 #include "base/shmem.h"
 #include "net/client_input.h"
+#include "session/sender_locks.h"
 #include "snapshot/rows.h"
-#include "snapshot/sender_locks.h"
 #include "snapshot/serve.h"
 
 /* How often the lock queues are looked at.  DDL that has got one table often asks for the next at once. */

@@ -45,11 +45,11 @@
 #include "base/sql_function.h"
 #include "base/version.h"
 #include "convert/snapshot_log.h"
-#include "ddl/catalog/object.h"
 #include "net/connection.h"
 #include "snapshot/progress.h"
 #include "snapshot/rows.h"
 #include "snapshot/source.h"
+#include "tables/object.h"
 
 /* A source is given up if nothing at all has come from it for so long. */
 #define SILENCE_MS 60000

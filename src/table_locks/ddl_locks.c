@@ -24,7 +24,6 @@
 #include "base/compat.h"
 #include "ddl/apply/inheritance.h"
 #include "ddl/apply/statement.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_name.h"
 #include "ddl/catalog/row_type.h"
 #include "replicated/window.h"
@@ -33,6 +32,7 @@
 #include "table_locks/ddl_locks.h"
 #include "tables/foreign_key.h"
 #include "tables/inheritance.h"
+#include "tables/object.h"
 #include "tables/table.h"
 
 static bool

@@ -29,14 +29,13 @@
 #include "base/command_text.h"
 #include "base/text_digest.h"
 #include "ddl/catalog/name_parts.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_name.h"
-#include "extensions/record.h"
 #include "roles/replicated.h"
 #include "session/wait.h"
 #include "table_locks/object_lock.h"
 #include "table_locks/table_lock.h"
 #include "tables/number.h"
+#include "tables/object.h"
 #include "tables/privileges.h"
 
 /* An object that this transaction has created is not known to anybody else. */

@@ -40,7 +40,6 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "ddl/catalog/name_parts.h"
-#include "ddl/catalog/object.h"
 #include "session/command_lock.h"
 #include "session/fitness.h"
 #include "session/wait.h"
@@ -48,6 +47,7 @@
 #include "table_locks/ddl_locks.h"
 #include "table_locks/proxy_link.h"
 #include "table_locks/table_lock.h"
+#include "tables/object.h"
 #include "tables/privileges.h"
 #include "tables/table.h"
 

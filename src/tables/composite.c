@@ -32,8 +32,8 @@
 #include "utils/typcache.h"
 
 #include "base/compat.h"
-#include "ddl/catalog/stored_tree.h"
 #include "tables/composite.h"
+#include "tables/stored_tree.h"
 
 Oid
 paxos_type_without(Oid type, int operation)

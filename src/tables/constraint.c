@@ -19,7 +19,7 @@
 #include "utils/syscache.h"
 
 #include "base/catalog_scan.h"
-#include "ddl/catalog/cascade.h"
+#include "tables/cascade.h"
 #include "tables/constraint.h"
 
 static int

@@ -15,9 +15,9 @@
 #include "utils/syscache.h"
 
 #include "base/catalog_scan.h"
-#include "sequences/catalog.h"
 #include "tables/constraint.h"
 #include "tables/inheritance.h"
+#include "tables/owned_sequences.h"
 
 /* CONSTRAINT_NOTNULL: tables have such rows from PostgreSQL 18 on. */
 #define NOT_NULL 'n'

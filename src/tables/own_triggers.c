@@ -24,8 +24,8 @@
 #include "utils/rel.h"
 
 #include "base/compat.h"
-#include "ddl/catalog/matview.h"
 #include "tables/foreign_key.h"
+#include "tables/matview.h"
 #include "tables/own_triggers.h"
 #include "tables/table.h"
 

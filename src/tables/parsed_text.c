@@ -35,10 +35,10 @@
 #include "base/invalidation.h"
 #include "base/once.h"
 #include "base/subtransaction.h"
-#include "ddl/catalog/stored_tree.h"
-#include "indexes/pending.h"
 #include "tables/origin_only.h"
 #include "tables/parsed_text.h"
+#include "tables/pending_index.h"
+#include "tables/stored_tree.h"
 #include "values/nesting.h"
 #include "values/portable.h"
 

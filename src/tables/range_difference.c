@@ -22,10 +22,10 @@
 #include "utils/rel.h"
 #include "utils/typcache.h"
 
-#include "ddl/catalog/stored_tree.h"
-#include "gate/function_catalog.h"
+#include "tables/function_catalog.h"
 #include "tables/range_difference.h"
 #include "tables/setting_use.h"
+#include "tables/stored_tree.h"
 
 /* The caller holds buffer locks, so there is no subtransaction, and the counters that an error resets are restored. */
 static Datum

@@ -24,10 +24,10 @@
 #include "utils/rel.h"
 
 #include "base/digest.h"
-#include "indexes/pending.h"
 #include "tables/origin_only.h"
+#include "tables/pending_index.h"
 #include "tables/row_identity.h"
-#include "values/row_key.h"
+#include "tables/row_key.h"
 #include "values/value_text.h"
 
 struct PaxosIdentity

@@ -28,10 +28,10 @@
 #include "utils/syscache.h"
 #include "utils/xml.h"
 
-#include "ddl/catalog/stored_tree.h"
-#include "gate/function_catalog.h"
 #include "tables/composite.h"
+#include "tables/function_catalog.h"
 #include "tables/setting_use.h"
+#include "tables/stored_tree.h"
 
 /* ---- values ---- */
 

@@ -49,8 +49,8 @@
 #include "base/own_scan.h"
 #include "base/settings.h"
 #include "base/stand_aside.h"
-#include "ddl/trial/trial.h"
-#include "sequences/owned_catalog.h"
+#include "base/trial.h"
+#include "tables/owned_sequences.h"
 #include "tables/table.h"
 
 /* ------------------------------------------------------------------

@@ -12,7 +12,7 @@
  * the set is put together, by its key, as this transaction sees it last: there or not, and how.  So
  * the order in which triggers fire does not matter, savepoints are easy, and large rows cost nothing
  * before the commit.
- * Besides, the keys (values/row_key.h) of every row before and after each change: by them the
+ * Besides, the keys (tables/row_key.h) of every row before and after each change: by them the
  * set is judged.
  *
  * Rows that were locked without being changed (row_locks/locking_clause.c) are in the set by their
@@ -74,12 +74,10 @@
 #include "base/error.h"
 #include "base/require.h"
 #include "base/settings.h"
+#include "base/trial.h"
 #include "command/command.h"
-#include "ddl/catalog/object.h"
 #include "ddl/origin/events.h"
-#include "ddl/trial/trial.h"
 #include "feed/subscription.h"
-#include "indexes/library.h"
 #include "leases/fence.h"
 #include "leases/lease_keys.h"
 #include "logical/decoding.h"
@@ -87,10 +85,12 @@
 #include "replicated/stored_form.h"
 #include "row_locks/access_method.h"
 #include "session/doomed.h"
+#include "tables/library.h"
 #include "tables/number.h"
+#include "tables/object.h"
 #include "tables/own_triggers.h"
+#include "tables/row_key.h"
 #include "tables/table.h"
-#include "values/row_key.h"
 #include "writeset/capture.h"
 #include "writeset/commit.h"
 #include "writeset/cursor_locks.h"

@@ -18,7 +18,7 @@
 
 #include "command/command.h"
 #include "tables/row_identity.h"
-#include "values/row_key.h"
+#include "tables/row_key.h"
 #include "writeset/spill.h"
 
 /* Is the transaction one? */

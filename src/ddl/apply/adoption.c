@@ -30,11 +30,11 @@
 #include "base/compat.h"
 #include "convert/convertible.h"
 #include "ddl/apply/adoption.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_name.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/deparse/object.h"
 #include "session/yield.h"
+#include "tables/object.h"
 
 static void
 lock(const ObjectAddress *object, Oid owner)

@@ -25,9 +25,9 @@
 #include "utils/builtins.h"
 
 #include "ddl/apply/matview.h"
-#include "ddl/catalog/matview.h"
 #include "ddl/deparse/query.h"
 #include "session/yield.h"
+#include "tables/matview.h"
 
 CreateTableAsStmt *
 paxos_matview_analyze(Node *stmt, const char *sql)

@@ -37,11 +37,11 @@
 #include "ddl/apply/definition.h"
 #include "ddl/apply/names.h"
 #include "ddl/trial/scratch_name.h"
-#include "gate/function_catalog.h"
 #include "gate/function_objects.h"
 #include "gate/mention.h"
 #include "indexes/pending_apply.h"
 #include "session/yield.h"
+#include "tables/function_catalog.h"
 #include "tables/table.h"
 
 /* A transaction that makes a relation of a name we need is let be for so long. */

@@ -33,9 +33,9 @@
 #include "command/ddl_option.h"
 #include "ddl/apply/not_null.h"
 #include "ddl/apply/not_null_older.h"
-#include "ddl/catalog/object.h"
 #include "tables/inheritance.h"
 #include "tables/not_null.h"
+#include "tables/object.h"
 #include "tables/table.h"
 
 #define N_FIELDS 7

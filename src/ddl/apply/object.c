@@ -1,6 +1,6 @@
 /*
  * object.c
- *	  Statements about objects that exist on every node (ddl/catalog/object.c), at their slot; and
+ *	  Statements about objects that exist on every node (tables/object.c), at their slot; and
  *	  tried beforehand, on the node that issues one and on every other that can be reached.
  *
  * The trial carries out what the slot will, and takes it back: so roles, privileges,
@@ -59,6 +59,7 @@
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/stand_aside.h"
+#include "base/trial.h"
 #include "base/version.h"
 #include "command/command.h"
 #include "convert/access_method.h"
@@ -75,21 +76,20 @@
 #include "ddl/bindings/named_sequences.h"
 #include "ddl/bindings/needed_extension.h"
 #include "ddl/bindings/resolution.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_name.h"
+#include "ddl/catalog/object_order.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/deparse/object.h"
-#include "ddl/trial/trial.h"
 #include "extensions/apply.h"
 #include "gate/domain_constant.h"
 #include "privileges/defaults.h"
 #include "sequences/catalog.h"
 #include "sequences/ordered_apply.h"
 #include "sequences/owned_apply.h"
-#include "sequences/owned_catalog.h"
 #include "session/yield.h"
-#include "snapshot/object_order.h"
+#include "tables/object.h"
 #include "tables/own_triggers.h"
+#include "tables/owned_sequences.h"
 #include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_sql_try_statement);

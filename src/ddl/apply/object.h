@@ -1,6 +1,6 @@
 /*
  * object.h
- *	  Statements about objects that exist on every node (ddl/catalog/object.c), at their slot; and
+ *	  Statements about objects that exist on every node (tables/object.c), at their slot; and
  *	  tried beforehand, on the node that issues one and on every other that can be reached.
  */
 #ifndef PAXOS_DDL_APPLY_OBJECT_H

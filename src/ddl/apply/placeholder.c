@@ -32,9 +32,9 @@
 #include "ddl/apply/placeholder.h"
 #include "ddl/apply/statement.h"
 #include "ddl/catalog/object_name.h"
-#include "privileges/acl.h"
 #include "replicated/database.h"
 #include "roles/catalog_write.h"
+#include "tables/acl.h"
 
 void
 paxos_placeholder_schema(const char *name)

@@ -56,13 +56,13 @@
 #include "ddl/apply/temporary.h"
 #include "ddl/bindings/binding.h"
 #include "ddl/bindings/impostor.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/catalog/schema_names.h"
 #include "indexes/build.h"
 #include "indexes/entry.h"
 #include "session/yield.h"
 #include "tables/number.h"
+#include "tables/object.h"
 #include "tables/table.h"
 
 /* ------------------------------------------------------------------

@@ -31,9 +31,9 @@
 #include "ddl/apply/statement.h"
 #include "ddl/apply/target_schema.h"
 #include "ddl/bindings/binding.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_name.h"
-#include "sequences/owned_catalog.h"
+#include "tables/object.h"
+#include "tables/owned_sequences.h"
 #include "tables/table.h"
 
 /* The owner of the schema could grant the privilege to itself. */

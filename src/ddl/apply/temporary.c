@@ -28,11 +28,11 @@
 #include "base/compat.h"
 #include "ddl/apply/temporary.h"
 #include "ddl/bindings/reparse.h"
-#include "ddl/catalog/cascade.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/catalog/row_type.h"
 #include "session/yield.h"
+#include "tables/cascade.h"
+#include "tables/object.h"
 #include "tables/table.h"
 
 /* Every object of a user depends on something, if only on its schema. */

@@ -25,8 +25,8 @@
 
 #include "base/address_list.h"
 #include "ddl/apply/temporary_schema.h"
-#include "ddl/catalog/cascade.h"
-#include "ddl/catalog/object.h"
+#include "tables/cascade.h"
+#include "tables/object.h"
 #include "tables/table.h"
 
 #define PREFIX "pg_temp_"

@@ -32,9 +32,9 @@
 #include "ddl/apply/statement.h"
 #include "ddl/apply/trigger.h"
 #include "ddl/bindings/binding.h"
-#include "ddl/catalog/object.h"
-#include "privileges/acl.h"
 #include "session/yield.h"
+#include "tables/acl.h"
+#include "tables/object.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
 

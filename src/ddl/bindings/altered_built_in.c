@@ -40,10 +40,10 @@
 #include "base/catalog_scan.h"
 #include "ddl/bindings/altered_built_in.h"
 #include "ddl/bindings/reparse.h"
-#include "ddl/catalog/cascade.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
-#include "ddl/catalog/stored_tree.h"
+#include "tables/cascade.h"
+#include "tables/object.h"
+#include "tables/stored_tree.h"
 #include "tables/table.h"
 
 void (*paxos_ask_for_built_ins)(const List *objects) = NULL;

@@ -75,16 +75,16 @@
 #include "ddl/bindings/needed_extension.h"
 #include "ddl/bindings/reparse.h"
 #include "ddl/bindings/resolution.h"
-#include "ddl/catalog/cascade.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
-#include "ddl/catalog/stored_tree.h"
 #include "ddl/deparse/query.h"
-#include "extensions/catalog.h"
 #include "extensions/record.h"
 #include "gate/function_objects.h"
 #include "replicated/database.h"
+#include "tables/cascade.h"
+#include "tables/extension_member.h"
+#include "tables/object.h"
 #include "tables/restriction.h"
+#include "tables/stored_tree.h"
 
 bool paxos_binding_in_step = false;
 

@@ -29,8 +29,8 @@
 #include "base/address_list.h"
 #include "ddl/bindings/call.h"
 #include "ddl/bindings/common_type.h"
-#include "ddl/catalog/object.h"
-#include "ddl/catalog/stored_tree.h"
+#include "tables/object.h"
+#include "tables/stored_tree.h"
 
 /* PostgreSQL prints the implicit casts of an argument, except that of a ROW(). */
 static Oid

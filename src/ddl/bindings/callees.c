@@ -24,8 +24,8 @@
 #include "ddl/bindings/binding.h"
 #include "ddl/bindings/callees.h"
 #include "ddl/bindings/reparse.h"
-#include "ddl/catalog/cascade.h"
 #include "gate/function_objects.h"
+#include "tables/cascade.h"
 
 static List *
 add_callees(List *callees, const ObjectAddress *part)

@@ -33,9 +33,9 @@
 #include "base/utility.h"
 #include "ddl/bindings/binding.h"
 #include "ddl/bindings/explicit_operators.h"
-#include "ddl/catalog/object.h"
-#include "ddl/catalog/stored_tree.h"
 #include "ddl/deparse/printable.h"
+#include "tables/object.h"
+#include "tables/stored_tree.h"
 
 /* Nested constructs multiply their operands. */
 #define MAX_COPIED_BYTES ((Size) 1024 * 1024)

@@ -38,10 +38,10 @@
 #include "ddl/bindings/local_extension.h"
 #include "ddl/bindings/resolution.h"
 #include "ddl/catalog/changed_rows.h"
-#include "ddl/catalog/object.h"
 #include "extensions/apply.h"
-#include "extensions/catalog.h"
 #include "roles/catalog_read.h"
+#include "tables/extension_member.h"
+#include "tables/object.h"
 
 static const char *expected = NULL; /* in TopTransactionContext */
 static LocalTransactionId expected_in = InvalidLocalTransactionId;

@@ -25,10 +25,10 @@
 #include "base/settings.h"
 #include "command/ddl_option.h"
 #include "ddl/bindings/needed_extension.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
 #include "extensions/apply.h"
-#include "extensions/catalog.h"
+#include "tables/extension_member.h"
+#include "tables/object.h"
 
 static int64
 id_of_schema(const char *name)

@@ -29,11 +29,11 @@
 #include "ddl/bindings/binding.h"
 #include "ddl/bindings/rebuilt_calls.h"
 #include "ddl/bindings/resolution.h"
-#include "ddl/catalog/cascade.h"
-#include "ddl/catalog/object.h"
-#include "ddl/catalog/stored_tree.h"
 #include "ddl/deparse/printable.h"
 #include "gate/function_objects.h"
+#include "tables/cascade.h"
+#include "tables/object.h"
+#include "tables/stored_tree.h"
 #include "tables/table.h"
 
 typedef struct Definition

@@ -48,22 +48,22 @@
 #include "utils/syscache.h"
 #include "utils/typcache.h"
 
+#include "base/trial.h"
 #include "ddl/bindings/call.h"
 #include "ddl/bindings/common_type.h"
 #include "ddl/bindings/reparse.h"
 #include "ddl/bindings/resolution.h"
-#include "ddl/catalog/cascade.h"
-#include "ddl/catalog/object.h"
-#include "ddl/catalog/stored_tree.h"
 #include "ddl/deparse/printable.h"
-#include "ddl/trial/trial.h"
 #include "gate/domain_constant.h"
-#include "gate/function_catalog.h"
 #include "gate/function_names.h"
 #include "gate/function_objects.h"
-#include "indexes/pending.h"
+#include "tables/cascade.h"
 #include "tables/composite.h"
+#include "tables/function_catalog.h"
+#include "tables/object.h"
+#include "tables/pending_index.h"
 #include "tables/restriction.h"
+#include "tables/stored_tree.h"
 #include "values/contrib.h"
 #include "values/expression_rules.h"
 #include "values/portable.h"
@@ -825,27 +825,6 @@ append_cast(List *casts, Node *arg, Oid target, char method)
 		casts = list_append_unique_oid(casts, ((Form_pg_cast) GETSTRUCT(tuple))->oid);
 	ReleaseSysCache(tuple);
 	return casts;
-}
-
-bool
-paxos_casts_argument_to_text(Oid function)
-{
-	return function == F_TEXTANYCAT || function == F_ANYTEXTCAT ||
-		   function == F_QUOTE_LITERAL_ANYELEMENT || function == F_QUOTE_NULLABLE_ANYELEMENT;
-}
-
-Node *
-paxos_operand_cast_to_text(const Node *call)
-{
-	Oid function = IsA(call, FuncExpr) ? ((const FuncExpr *) call)->funcid
-				   : IsA(call, OpExpr) ? get_opcode(((const OpExpr *) call)->opno)
-									   : InvalidOid;
-	const List *args;
-
-	if (!paxos_casts_argument_to_text(function))
-		return NULL;
-	args = IsA(call, FuncExpr) ? ((const FuncExpr *) call)->args : ((const OpExpr *) call)->args;
-	return function == F_TEXTANYCAT ? lsecond(args) : linitial(args);
 }
 
 /* A set operation stores no node for them. */

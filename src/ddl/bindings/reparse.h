@@ -15,7 +15,7 @@ extern bool paxos_needs_parsing(const ObjectAddress *part);
  * Returns a sentence that says why it would not, or NULL.  An input function can raise an error instead.  'is_new'
  * also objects to an aggregate whose state nothing keeps valid, and to a cast that has replaced a conversion.
  *
- * The caller must have taken a superuser's powers (ddl/trial/trial.h), so that no user's function is executed.
+ * The caller must have taken a superuser's powers (base/trial.h), so that no user's function is executed.
  */
 extern char *paxos_reparse_problem(const ObjectAddress *part, bool is_new);
 
@@ -52,12 +52,6 @@ extern void paxos_reparse_check_fields(Node *tree);
 
 /* For all parts of a table. */
 extern void paxos_reparse_check_fields_of_table(Oid relid);
-
-/* Some built-in functions are written in SQL, and cast an argument to text when they are executed. */
-extern bool paxos_casts_argument_to_text(Oid function);
-
-/* That argument of a function or operator; NULL for other nodes. */
-extern Node *paxos_operand_cast_to_text(const Node *call);
 
 /* A copy of its row in pg_cast. */
 extern Form_pg_cast paxos_cast_form(Oid cast);

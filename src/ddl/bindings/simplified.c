@@ -16,14 +16,14 @@
 #include "optimizer/optimizer.h"
 #include "utils/lsyscache.h"
 
+#include "base/trial.h"
 #include "ddl/bindings/reparse.h"
 #include "ddl/bindings/resolution.h"
 #include "ddl/bindings/simplified.h"
-#include "ddl/catalog/cascade.h"
 #include "ddl/catalog/object_use.h"
-#include "ddl/catalog/stored_tree.h"
-#include "ddl/trial/trial.h"
+#include "tables/cascade.h"
 #include "tables/origin_only.h"
+#include "tables/stored_tree.h"
 #include "tables/table.h"
 
 void

@@ -22,8 +22,8 @@
 #include "ddl/bindings/unused_overloads.h"
 #include "ddl/catalog/changed_rows.h"
 #include "ddl/catalog/object_use.h"
-#include "extensions/catalog.h"
 #include "gate/function_objects.h"
+#include "tables/extension_member.h"
 
 static Snapshot at_start = NULL;
 

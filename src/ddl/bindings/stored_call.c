@@ -27,8 +27,8 @@
 #include "ddl/bindings/common_type.h"
 #include "ddl/bindings/resolution.h"
 #include "ddl/bindings/stored_call.h"
-#include "ddl/catalog/stored_tree.h"
 #include "tables/inheritance.h"
+#include "tables/stored_tree.h"
 
 typedef struct Calls
 {

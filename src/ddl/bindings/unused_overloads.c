@@ -22,9 +22,9 @@
 #include "ddl/bindings/binding.h"
 #include "ddl/bindings/resolution.h"
 #include "ddl/bindings/unused_overloads.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
 #include "gate/function_objects.h"
+#include "tables/object.h"
 #include "tables/restriction.h"
 
 bool

@@ -14,10 +14,10 @@
 
 #include "base/digest.h"
 #include "ddl/catalog/definition.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/catalog/row_type.h"
-#include "extensions/catalog.h"
+#include "tables/extension_member.h"
+#include "tables/object.h"
 #include "tables/table.h"
 
 uint32

@@ -8,7 +8,7 @@
  * The switches over enums have no default, so that the compiler names a missing value.  For node tags and the letters in
  * the catalogs, test/t/ddl/1550_kinds.pl compares the case labels with the server's headers.
  *
- * Not its business: whether a particular object is replicated (ddl/catalog/object.c).
+ * Not its business: whether a particular object is replicated (tables/object.c).
  *
  * No state.
  */

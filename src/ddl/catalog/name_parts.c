@@ -23,8 +23,8 @@
 #include "utils/varlena.h"
 
 #include "ddl/catalog/name_parts.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
+#include "tables/object.h"
 #include "tables/table.h"
 
 static void

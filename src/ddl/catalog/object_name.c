@@ -27,8 +27,8 @@
 #include "utils/syscache.h"
 
 #include "base/compat.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_name.h"
+#include "tables/object.h"
 #include "tables/table.h"
 
 /* ------------------------------------------------------------------

@@ -11,7 +11,7 @@
 #include "nodes/pg_list.h"
 
 #include "command/command.h"
-#include "ddl/catalog/object.h"
+#include "tables/object.h"
 
 extern PaxosPlace paxos_object_place(const ObjectAddress *part, int64 *id);
 

@@ -26,7 +26,7 @@
 #include "command/ddl_option.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/catalog/row_type.h"
-#include "extensions/catalog.h"
+#include "tables/extension_member.h"
 #include "tables/table.h"
 #include "values/inner_types.h"
 

@@ -43,9 +43,9 @@
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 
-#include "ddl/catalog/object.h"
 #include "ddl/deparse/catalog.h"
 #include "ddl/deparse/query.h"
+#include "tables/object.h"
 
 /* ------------------------------------------------------------------
  * Pieces of queries.  Each is null where its clause is to be left out.

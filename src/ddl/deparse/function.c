@@ -20,8 +20,8 @@
 #include "utils/syscache.h"
 #include "utils/varlena.h"
 
-#include "ddl/catalog/object.h"
 #include "ddl/deparse/function.h"
+#include "tables/object.h"
 
 /* The SET clauses, as DefElem. */
 static List *

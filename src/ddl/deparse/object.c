@@ -1,6 +1,6 @@
 /*
  * object.c
- *	  Objects that exist on every node (ddl/catalog/object.c), written down: the statement that
+ *	  Objects that exist on every node (tables/object.c), written down: the statement that
  *	  makes one, and what follows it.
  *
  * From the catalogs, in the words of one fixed set of settings and with every name
@@ -47,7 +47,6 @@
 #include "utils/typcache.h"
 
 #include "ddl/catalog/kinds.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/deparse/catalog.h"
 #include "ddl/deparse/function.h"
@@ -59,8 +58,9 @@
 #include "sequences/catalog.h"
 #include "sequences/deparse.h"
 #include "sequences/ordered_deparse.h"
-#include "sequences/owned_catalog.h"
 #include "tables/not_null.h"
+#include "tables/object.h"
+#include "tables/owned_sequences.h"
 #include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_sql_object_definition);

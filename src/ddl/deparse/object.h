@@ -1,6 +1,6 @@
 /*
  * object.h
- *	  Objects that exist on every node (ddl/catalog/object.c), written down: the statement that
+ *	  Objects that exist on every node (tables/object.c), written down: the statement that
  *	  makes one, and what follows it.
  */
 #ifndef PAXOS_DDL_DEPARSE_OBJECT_H

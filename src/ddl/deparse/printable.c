@@ -26,10 +26,10 @@
 #include "utils/lsyscache.h"
 #include "utils/regproc.h"
 
-#include "ddl/catalog/object.h"
-#include "ddl/catalog/stored_tree.h"
 #include "ddl/deparse/printable.h"
-#include "extensions/catalog.h"
+#include "tables/extension_member.h"
+#include "tables/object.h"
+#include "tables/stored_tree.h"
 
 /* ---- rows ---- */
 

@@ -38,12 +38,12 @@
 #include "utils/syscache.h"
 
 #include "base/subtransaction.h"
+#include "base/trial.h"
 #include "ddl/bindings/references.h"
-#include "ddl/catalog/object.h"
-#include "ddl/catalog/stored_tree.h"
 #include "ddl/deparse/query.h"
 #include "ddl/deparse/round_trip.h"
-#include "ddl/trial/trial.h"
+#include "tables/object.h"
+#include "tables/stored_tree.h"
 
 /* ---- parsing ---- */
 

@@ -53,12 +53,12 @@
 #include "base/alarm.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
-#include "ddl/catalog/stored_tree.h"
 #include "ddl/deparse/query.h"
 #include "ddl/deparse/suspect.h"
 #include "replicated/database.h"
 #include "tables/composite.h"
 #include "tables/origin_only.h"
+#include "tables/stored_tree.h"
 #include "tables/table.h"
 #include "values/portable.h"
 

@@ -26,8 +26,8 @@
 
 #include "base/compat.h"
 #include "base/error.h"
+#include "base/trial.h"
 #include "ddl/deparse/table_query.h"
-#include "ddl/trial/trial.h"
 
 static void
 refuse_renamed(Oid relid)

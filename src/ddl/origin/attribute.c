@@ -39,17 +39,17 @@
 
 #include "ddl/bindings/loadable.h"
 #include "ddl/bindings/reparse.h"
-#include "ddl/catalog/cascade.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/catalog/row_type.h"
-#include "ddl/catalog/stored_tree.h"
 #include "ddl/deparse/table.h"
 #include "ddl/origin/attribute.h"
-#include "gate/function_catalog.h"
-#include "indexes/pending.h"
+#include "tables/cascade.h"
 #include "tables/composite.h"
+#include "tables/function_catalog.h"
 #include "tables/origin_only.h"
+#include "tables/pending_index.h"
 #include "tables/setting_use.h"
+#include "tables/stored_tree.h"
 
 typedef struct Change
 {

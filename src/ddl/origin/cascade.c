@@ -28,14 +28,14 @@
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
-#include "ddl/catalog/cascade.h"
-#include "ddl/catalog/object.h"
+#include "base/trial.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/deparse/query.h"
 #include "ddl/origin/cascade.h"
 #include "ddl/origin/partition_tree.h"
 #include "ddl/origin/retry.h"
-#include "ddl/trial/trial.h"
+#include "tables/cascade.h"
+#include "tables/object.h"
 #include "tables/table.h"
 
 static bool

@@ -33,10 +33,10 @@
 #include "utils/snapmgr.h"
 
 #include "base/stand_aside.h"
+#include "base/trial.h"
 #include "ddl/origin/events.h"
-#include "ddl/trial/trial.h"
-#include "gate/function_catalog.h"
-#include "indexes/pending.h"
+#include "tables/function_catalog.h"
+#include "tables/pending_index.h"
 
 typedef struct Statement
 {

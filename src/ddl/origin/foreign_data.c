@@ -2,7 +2,7 @@
  * foreign_data.c
  *	  The statements about replicated foreign tables that differ from those about other objects.
  *
- * Wrappers, servers, user mappings and foreign tables are objects like any other (ddl/catalog/object.c).  No node stores
+ * Wrappers, servers, user mappings and foreign tables are objects like any other (tables/object.c).  No node stores
  * rows for a foreign table, so ALTER TABLE only changes its properties.
  *
  * No state.
@@ -12,9 +12,9 @@
 #include "catalog/pg_class.h"
 #include "utils/lsyscache.h"
 
-#include "ddl/catalog/cascade.h"
 #include "ddl/origin/foreign_data.h"
 #include "ddl/origin/object_clauses.h"
+#include "tables/cascade.h"
 
 static void
 check_cascade(const ObjectAddress *table, const char *name)

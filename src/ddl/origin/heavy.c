@@ -23,10 +23,10 @@
 #include "base/command_text.h"
 #include "base/compat.h"
 #include "command/ddl_option.h"
-#include "ddl/catalog/stored_tree.h"
 #include "ddl/origin/heavy.h"
 #include "parallel_apply/origin.h"
 #include "table_locks/ddl_locks.h"
+#include "tables/stored_tree.h"
 #include "tables/table.h"
 
 #define HEAVY_US (250 * 1000)

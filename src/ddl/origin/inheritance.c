@@ -27,6 +27,7 @@
 #include "utils/rel.h"
 
 #include "base/error.h"
+#include "base/trial.h"
 #include "ddl/catalog/row_type.h"
 #include "ddl/deparse/inheritance.h"
 #include "ddl/deparse/table.h"
@@ -34,7 +35,6 @@
 #include "ddl/origin/partition_tree.h"
 #include "ddl/origin/retry.h"
 #include "ddl/origin/statement.h"
-#include "ddl/trial/trial.h"
 #include "tables/inheritance.h"
 #include "tables/table.h"
 

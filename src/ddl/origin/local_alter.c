@@ -38,11 +38,11 @@
 #include "base/invalidation.h"
 #include "base/stand_aside.h"
 #include "convert/conversion_lock.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_name.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/origin/local_alter.h"
 #include "ddl/origin/rename.h"
+#include "tables/object.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
 

@@ -9,7 +9,7 @@
  *	- CONCURRENTLY deletes and inserts the rows that differ, and the triggers capture that as in any table.
  *	- Otherwise it fills a new file.  The write set gets a TRUNCATE, and all rows of that file.
  *
- * All other statements treat a materialized view as the consensus table that it is (ddl/catalog/matview.c).
+ * All other statements treat a materialized view as the consensus table that it is (tables/matview.c).
  *
  * No state.
  */
@@ -30,7 +30,6 @@
 #include "utils/snapmgr.h"
 
 #include "base/error.h"
-#include "ddl/catalog/matview.h"
 #include "ddl/catalog/object_name.h"
 #include "ddl/deparse/object.h"
 #include "ddl/deparse/table_query.h"
@@ -44,6 +43,7 @@
 #include "ddl/origin/transaction.h"
 #include "indexes/entry.h"
 #include "table_locks/table_lock.h"
+#include "tables/matview.h"
 #include "tables/normalize.h"
 #include "tables/table.h"
 #include "writeset/capture.h"

@@ -28,12 +28,12 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/sql_function.h"
+#include "base/trial.h"
 #include "base/version.h"
 #include "base/worker.h"
 #include "ddl/deparse/query.h"
 #include "ddl/origin/members.h"
 #include "ddl/origin/not_null_compare.h"
-#include "ddl/trial/trial.h"
 #include "tables/not_null.h"
 #include "tables/table.h"
 

@@ -1,6 +1,6 @@
 /*
  * object.c
- *	  Objects that exist on every node (ddl/catalog/object.c), made and changed where
+ *	  Objects that exist on every node (tables/object.c), made and changed where
  *	  the statement is issued: tried, written down, sent.
  *
  * Which statements those are is the business of ddl/origin/object_statement.c.  A statement is tried in a
@@ -47,6 +47,7 @@
 
 #include "base/compat.h"
 #include "base/error.h"
+#include "base/trial.h"
 #include "base/utility.h"
 #include "command/command.h"
 #include "ddl/apply/adoption.h"
@@ -57,8 +58,6 @@
 #include "ddl/bindings/needed_extension.h"
 #include "ddl/bindings/resolution.h"
 #include "ddl/bindings/simplified.h"
-#include "ddl/catalog/matview.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_name.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/catalog/row_type.h"
@@ -77,7 +76,6 @@
 #include "ddl/origin/retry.h"
 #include "ddl/origin/statement.h"
 #include "ddl/trial/effect.h"
-#include "ddl/trial/trial.h"
 #include "gate/domain_constant.h"
 #include "gate/origin.h"
 #include "privileges/kept_privileges.h"
@@ -87,9 +85,11 @@
 #include "sequences/ordered_catalog.h"
 #include "sequences/origin.h"
 #include "sequences/owned_apply.h"
-#include "sequences/owned_catalog.h"
 #include "session/wait.h"
+#include "tables/matview.h"
+#include "tables/object.h"
 #include "tables/origin_only.h"
+#include "tables/owned_sequences.h"
 #include "tables/table.h"
 
 static void
@@ -633,7 +633,7 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 			op.object_extensions = needs.object_extensions;
 			op.sequences = needs.sequences;
 
-			/* types that have tables for fields are nobody's column (ddl/catalog/object.c) */
+			/* types that have tables for fields are nobody's column (tables/object.c) */
 			for (int i = 0; i < needs.n_tables && (op.flags & PAXOS_DDL_VALUES) == 0; i++)
 				paxos_object_need_table(&op, needs.table_ids[i]);
 			check_loadable(&op, object, has_new_text);

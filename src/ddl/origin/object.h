@@ -1,6 +1,6 @@
 /*
  * object.h
- *	  Objects that exist on every node (ddl/catalog/object.c), made, changed, granted and dropped where
+ *	  Objects that exist on every node (tables/object.c), made, changed, granted and dropped where
  *	  the statement is issued: tried, written down, sent.
  */
 #ifndef PAXOS_DDL_ORIGIN_OBJECT_H

@@ -24,7 +24,6 @@
 #include "utils/syscache.h"
 #include "utils/typcache.h"
 
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_name.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/deparse/catalog.h"
@@ -34,6 +33,7 @@
 #include "ddl/origin/object_clauses.h"
 #include "sequences/alter.h"
 #include "tables/not_null.h"
+#include "tables/object.h"
 #include "tables/origin_only.h"
 
 /* 0A000 about an object that every node has; the hint may be NULL. */

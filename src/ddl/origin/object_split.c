@@ -29,16 +29,16 @@
 
 #include "base/own_objects.h"
 #include "base/restricted.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_name.h"
 #include "ddl/deparse/query.h"
 #include "ddl/origin/object_split.h"
 #include "ddl/origin/object_statement.h"
 #include "extensions/record.h"
 #include "extensions/schema.h"
-#include "privileges/acl.h"
 #include "privileges/grantor.h"
 #include "replicated/database.h"
+#include "tables/acl.h"
+#include "tables/object.h"
 #include "tables/table.h"
 
 /* ------------------------------------------------------------------

@@ -4,7 +4,7 @@
  *	  is looked up, and ddl/origin/object.c carries them out.
  *
  * With paxos.ddl = all, every statement that makes a schema, type, domain, function, procedure, view or
- * sequence goes through the log.  In a replicated database so does one that makes any other kind (ddl/catalog/object.c).
+ * sequence goes through the log.  In a replicated database so does one that makes any other kind (tables/object.c).
  * Statements about an object that exists on every node always do: ALTER, COMMENT, GRANT and DROP.  Statements about
  * other objects are let pass, unless they name objects of both kinds, or would change one of all nodes here alone.
  *
@@ -37,9 +37,9 @@
 #include "base/address_list.h"
 #include "base/compat.h"
 #include "base/settings.h"
+#include "base/trial.h"
 #include "base/utility.h"
 #include "ddl/apply/object.h"
-#include "ddl/catalog/object.h"
 #include "ddl/catalog/object_name.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/origin/drop.h"
@@ -50,12 +50,12 @@
 #include "ddl/origin/retry.h"
 #include "ddl/origin/split_table.h"
 #include "ddl/origin/statement.h"
-#include "ddl/trial/trial.h"
 #include "extensions/record.h"
 #include "privileges/grant.h"
 #include "replicated/database.h"
 #include "sequences/ordered_catalog.h"
-#include "sequences/owned_catalog.h"
+#include "tables/object.h"
+#include "tables/owned_sequences.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
 

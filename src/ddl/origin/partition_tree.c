@@ -26,8 +26,8 @@
 #include "ddl/deparse/suspect.h"
 #include "ddl/deparse/table_rules.h"
 #include "ddl/origin/partition_tree.h"
-#include "indexes/library.h"
 #include "tables/inheritance.h"
+#include "tables/library.h"
 #include "tables/table.h"
 
 bool

@@ -52,8 +52,6 @@
 #include "command/command.h"
 #include "ddl/bindings/loadable.h"
 #include "ddl/bindings/reparse.h"
-#include "ddl/catalog/cascade.h"
-#include "ddl/catalog/stored_tree.h"
 #include "ddl/deparse/policy.h"
 #include "ddl/deparse/table.h"
 #include "ddl/deparse/table_rules.h"
@@ -62,6 +60,8 @@
 #include "ddl/origin/retry.h"
 #include "ddl/origin/statement.h"
 #include "indexes/partitioned.h"
+#include "tables/cascade.h"
+#include "tables/stored_tree.h"
 #include "tables/table.h"
 
 /* A snapshot creates the policy with its table, and so before the tables of a subquery. */

@@ -28,6 +28,7 @@
 #include "storage/proc.h"
 
 #include "acceptor/log.h"
+#include "acceptor/staleness.h"
 #include "base/compat.h"
 #include "base/idle_node.h"
 #include "base/settings.h"
@@ -35,7 +36,6 @@
 #include "base/version.h"
 #include "command/command.h"
 #include "ddl/origin/propagate.h"
-#include "reads/staleness.h"
 #include "session/fitness.h"
 #include "session/mailbox.h"
 #include "session/wait.h"

@@ -19,8 +19,8 @@
 #include "base/compat.h"
 #include "base/require.h"
 #include "base/settings.h"
+#include "base/trial.h"
 #include "ddl/origin/restore.h"
-#include "ddl/trial/trial.h"
 #include "tables/table.h"
 
 static bool

@@ -31,13 +31,12 @@
 #include "utils/rel.h"
 #include "utils/ruleutils.h"
 
+#include "base/trial.h"
 #include "base/utility.h"
 #include "command/command.h"
 #include "ddl/apply/statement.h"
 #include "ddl/bindings/loadable.h"
 #include "ddl/bindings/reparse.h"
-#include "ddl/catalog/object.h"
-#include "ddl/catalog/stored_tree.h"
 #include "ddl/deparse/query.h"
 #include "ddl/deparse/table.h"
 #include "ddl/deparse/table_query.h"
@@ -54,9 +53,10 @@
 #include "ddl/origin/transaction.h"
 #include "ddl/trial/rehearse.h"
 #include "ddl/trial/scratch_storage.h"
-#include "ddl/trial/trial.h"
 #include "replicated/database.h"
 #include "table_locks/trial_locks.h"
+#include "tables/object.h"
+#include "tables/stored_tree.h"
 #include "tables/table.h"
 
 static bool

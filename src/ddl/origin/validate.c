@@ -21,10 +21,10 @@
 #include "utils/syscache.h"
 
 #include "base/command_text.h"
+#include "base/trial.h"
 #include "command/ddl_option.h"
 #include "ddl/apply/alter.h"
 #include "ddl/origin/validate.h"
-#include "ddl/trial/trial.h"
 #include "privileges/owner_privileges.h"
 #include "table_locks/table_lock.h"
 #include "tables/not_null.h"

@@ -26,9 +26,9 @@
 #include "base/error.h"
 #include "base/utility.h"
 #include "ddl/apply/derived_key.h"
-#include "ddl/catalog/cascade.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/trial/effect.h"
+#include "tables/cascade.h"
 #include "tables/table.h"
 
 static PaxosEffect *recording = NULL;

@@ -8,7 +8,7 @@
 #include "catalog/objectaddress.h"
 
 #include "base/hook_call.h"
-#include "ddl/catalog/object.h"
+#include "tables/object.h"
 
 typedef struct PaxosDropped
 {

@@ -27,16 +27,16 @@
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
+#include "base/trial.h"
 #include "base/worker_settings.h"
 #include "command/command.h"
 #include "ddl/apply/alter.h"
+#include "ddl/apply/replace_table.h"
 #include "ddl/deparse/query.h"
 #include "ddl/deparse/table.h"
 #include "ddl/origin/transaction.h"
 #include "ddl/trial/rehearse.h"
 #include "ddl/trial/scratch_name.h"
-#include "ddl/trial/trial.h"
-#include "snapshot/table.h"
 #include "tables/table.h"
 
 static char *

@@ -67,7 +67,7 @@ $n1->fails($_, '0A000', qr/would invalidate/, $_, %app) for 'ALTER FUNCTION same
 $n1->sql("ALTER FUNCTION other IMMUTABLE; $negator", %app);
 $n1->fails('ALTER FUNCTION other VOLATILE', '0A000', qr/would invalidate/, 'the function of the negator', %app);
 
-# ---- The collations of a row comparison (src/ddl/catalog/stored_tree.c)
+# ---- The collations of a row comparison (src/tables/stored_tree.c)
 SKIP:
 {
 	skip 'no ICU', 1 if !PaxosCluster::has_icu();
@@ -81,7 +81,7 @@ SQL
 	is($n1->sql(q{SELECT relfilenode <> oid FROM pg_class WHERE relname = 'later_words'}), 't', 'an index with a row comparison is rebuilt');
 }
 
-# ---- Types that 2^36 ways lead to (src/indexes/library.c, src/tables/origin_only.c)
+# ---- Types that 2^36 ways lead to (src/tables/library.c, src/tables/origin_only.c)
 $n1->sql('CREATE DOMAIN d0 AS int CONSTRAINT mutable CHECK (now() IS NOT NULL)');
 $n1->sql(sprintf 'CREATE DOMAIN d%d AS int CHECK (NULL::d%d[] IS NULL AND NULL::d%2$d[] IS NULL)', $_ + 1, $_) for 0 .. 35;
 $n1->sql('CREATE TABLE checked (id int PRIMARY KEY, v d36); ALTER DOMAIN d0 DROP CONSTRAINT mutable');

@@ -74,7 +74,7 @@ for (
 	$n1->fails($_, '55000', qr/collation "(pg_catalog.)?sv-x-icu" .*does not exist/, "a member lacks it: $_");
 }
 
-# ---- a new library (src/indexes/library.c) ----
+# ---- a new library (src/tables/library.c) ----
 
 sub restart_as_upgraded
 {

@@ -228,7 +228,7 @@ SELECT string_agg(attstorage::text, '') FILTER (WHERE attname = 'a'), string_agg
 FROM pg_attribute WHERE attrelid IN ('blobs'::regclass, 'blob1'::regclass);
 SQL
 
-# The nodes keep such an index for a moment (indexes/pending.c).
+# The nodes keep such an index for a moment (tables/pending_index.c).
 same('DDL right after DROP INDEX CONCURRENTLY', qr/\Aleaf_id_v_idx\nleaf_pkey\nleaf_v_idx\n+\z/, <<'SQL');
 CREATE EXTENSION pg_trgm;
 CREATE TABLE stem (id int PRIMARY KEY, v text, w text) PARTITION BY LIST (id);

@@ -1,7 +1,7 @@
 # paxos_health() in every state that a server can be in: what it says is what a write and a read meet
 # then, it says so at once, to a role without any privilege, and puts nothing into the log.
 #
-# Fails without: the mark before each Accept (reads/staleness.c), for a node that was idle would
+# Fails without: the mark before each Accept (acceptor/staleness.c), for a node that was idle would
 # be called late when the next slot comes; the look at the leader's last word (paxos_leader_heard()),
 # for connections through a cut cable stay open.
 use strict;

@@ -1,4 +1,4 @@
-# Some hooks are inactive while DDL is tried (src/ddl/trial/trial.c) or COPY prepares its defaults
+# Some hooks are inactive while DDL is tried (src/base/trial.c) or COPY prepares its defaults
 # (src/sequences/copy_defaults.c).  A user's function that runs at such a moment gains nothing that lasts.
 use strict;
 use warnings;

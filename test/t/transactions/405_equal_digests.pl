@@ -1,4 +1,4 @@
-# Rows are told apart by their values, even if these have the same digest (src/values/row_key.c), or differ only in a
+# Rows are told apart by their values, even if these have the same digest (src/tables/row_key.c), or differ only in a
 # generated column (src/tables/row_identity.c).
 use strict;
 use warnings;
