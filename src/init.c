@@ -16,7 +16,6 @@
 #include "utils/guc.h"
 
 #include "acceptor/journal.h"
-#include "acceptor/journal_drop.h"
 #include "acceptor/vote.h"
 #include "admin/cluster_key.h"
 #include "base/clusters.h"
@@ -31,27 +30,22 @@
 #include "drain/admission.h"
 #include "drain/clients.h"
 #include "feed/change_wait.h"
-#include "guard/logical_target.h"
 #include "guard/own_reads.h"
 #include "hooks/call_rewrite.h"
 #include "hooks/chains.h"
 #include "hooks/client_message.h"
-#include "hooks/database_defaults.h"
 #include "hooks/guard.h"
 #include "hooks/login_triggers.h"
 #include "hooks/row_version.h"
+#include "hooks/transaction.h"
 #include "indexes/entry.h"
 #include "keyed/plan.h"
-#include "large_objects/watch.h"
 #include "leases/advisory.h"
 #include "leases/connection_lock.h"
 #include "leases/fence.h"
 #include "leases/lease_table.h"
 #include "leases/lock_wait.h"
 #include "logical/decoding.h"
-#include "logical/extra_rows.h"
-#include "logical/subscriber.h"
-#include "notify/capture.h"
 #include "parallel_apply/origin.h"
 #include "parallel_apply/state.h"
 #include "proposer/leader_priority.h"
@@ -78,10 +72,8 @@
 #include "session/watchdog.h"
 #include "table_locks/bypass.h"
 #include "writeset/cancel.h"
-#include "writeset/commit.h"
 #include "writeset/idle.h"
 #include "writeset/propose.h"
-#include "writeset/repeat.h"
 
 PG_MODULE_MAGIC;
 
@@ -546,23 +538,18 @@ _PG_init(void)
 	define_settings();
 
 	paxos_chains_install(shmem_request, shmem_startup);
+	paxos_transaction_install();
 
-	/* first, so that its transaction callback is the last to run */
 	paxos_writeset_install_hooks();
 	paxos_index_entry_install_hooks();
 	paxos_sequence_install();
 	paxos_advisory_install();
-	paxos_commit_install();
-	paxos_repeat_install();
 	paxos_cancel_install();
 	paxos_idle_install();
 	paxos_bypass_install();
 	paxos_jobs_install();
 	paxos_snapshot_log_install();
-	paxos_notified_install();
 	paxos_decoding_install();
-	paxos_extra_rows_install();
-	paxos_subscriber_install();
 	paxos_lock_manager_install();
 	paxos_vote_install();
 	paxos_member_versions_install();
@@ -570,17 +557,12 @@ _PG_init(void)
 	paxos_wait_exchange_install();
 	paxos_stalled_client_install();
 
-	paxos_read_install();
 	paxos_guard_install();
-	paxos_large_object_install();
 	paxos_keyed_install();
 	paxos_replaced_install();
 	paxos_own_reads_install();
-	paxos_logical_target_install();
 	paxos_explicit_operators_install();
-	paxos_journal_drop_install();
 	paxos_client_message_install();
-	paxos_database_defaults_install();
 
 	paxos_clusters_begin(attach);
 

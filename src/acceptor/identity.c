@@ -93,7 +93,6 @@
 #include "base/alarm.h"
 #include "base/clusters.h"
 #include "base/error.h"
-#include "base/once.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/sql_function.h"
@@ -705,19 +704,17 @@ trust_journal(const PaxosNodeRow *row, const char *why)
  */
 static SubTransactionId trusted_in = InvalidSubTransactionId;
 
-static void
-adopt_before_commit(XactEvent event, void *arg)
+void
+paxos_identity_before_commit(bool prepares)
 {
 	PaxosNodeRow row;
 
 	if (trusted_in == InvalidSubTransactionId)
 		return;
 	trusted_in = InvalidSubTransactionId;
-	if (event == XACT_EVENT_PRE_PREPARE)
+	if (prepares)
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("cannot PREPARE a transaction that has called paxos_trust_node()")));
-	if (event != XACT_EVENT_PRE_COMMIT)
-		return;
 	CommandCounterIncrement();
 	PushActiveSnapshot(GetLatestSnapshot());
 	if (paxos_node_row_read(&row) && row.begun)
@@ -728,21 +725,11 @@ adopt_before_commit(XactEvent event, void *arg)
 	PopActiveSnapshot();
 }
 
-/* Subtransactions are numbered in the order in which they begin. */
-static void
-forget_at_rollback(SubXactEvent event, SubTransactionId ended, SubTransactionId parent, void *arg)
+void
+paxos_identity_at_rollback(SubTransactionId ended)
 {
-	if (event == SUBXACT_EVENT_ABORT_SUB && trusted_in >= ended)
+	if (trusted_in >= ended)
 		trusted_in = InvalidSubTransactionId;
-}
-
-static void
-adopt_directory_at_commit(void)
-{
-	PAXOS_ONCE(RegisterXactCallback(adopt_before_commit, NULL));
-	PAXOS_ONCE(RegisterSubXactCallback(forget_at_rollback, NULL));
-	if (trusted_in == InvalidSubTransactionId)
-		trusted_in = GetCurrentSubTransactionId();
 }
 
 /*
@@ -799,7 +786,8 @@ paxos_trust_node(PG_FUNCTION_ARGS)
 	row.overruled_accepted = Max(row.overruled_accepted, claims.accepted);
 	row.incarnation = Max(row.incarnation, claims.incarnation);
 	trust_journal(&row, why);
-	adopt_directory_at_commit();
+	if (trusted_in == InvalidSubTransactionId)
+		trusted_in = GetCurrentSubTransactionId();
 	paxos_node_row_write(&row);
 	PopActiveSnapshot();
 	paxos_commit_locally();

@@ -42,4 +42,7 @@ extern bool paxos_identity_check_address(void);
 /* The own address was found to lead to another server (said by a connection). */
 extern void paxos_identity_twin(const char *why);
 
+extern void paxos_identity_before_commit(bool prepares);
+extern void paxos_identity_at_rollback(SubTransactionId ended);
+
 #endif /* PAXOS_ACCEPTOR_IDENTITY_H */

@@ -45,7 +45,6 @@
 #include "acceptor/journal_drop.h"
 #include "acceptor/lock.h"
 #include "base/clusters.h"
-#include "base/once.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "session/queue.h"
@@ -94,13 +93,6 @@ static bool released = false;
 
 /* This transaction has named the file with this salt in the row; 0: it has not. */
 static uint64 opened_salt = 0;
-
-static void
-forget_transaction(void)
-{
-	handed_over = released = false;
-	opened_salt = 0;
-}
 
 Size
 paxos_journal_shmem_size(void)
@@ -298,12 +290,9 @@ paxos_journal_append(const px_acceptor_todo *todo, const px_entry *entries, px_s
 
 /* ---- transactions that write the row ---- */
 
-void
-paxos_journal_committed(void)
+static void
+follow_commit(void)
 {
-	if (!handed_over && !released && opened_salt == 0)
-		return;
-
 	/* The next start would doubt a damaged file again, even if the row names none. */
 	if (released && journal->state == PAXOS_JOURNAL_LOST)
 		paxos_journal_file_remove(MyDatabaseId);
@@ -316,16 +305,15 @@ paxos_journal_committed(void)
 		journal->place = (PaxosJournalPlace){.salt = opened_salt};
 	}
 	LWLockRelease(paxos_journal_lock);
-	forget_transaction();
 }
 
-static void
-end_of_transaction(XactEvent event, void *arg)
+void
+paxos_journal_at_outcome(bool committed)
 {
-	if (event == XACT_EVENT_COMMIT)
-		paxos_journal_committed();
-	else if (event == XACT_EVENT_ABORT)
-		forget_transaction();
+	if (committed && (handed_over || released || opened_salt != 0))
+		follow_commit();
+	handed_over = released = false;
+	opened_salt = 0;
 }
 
 /* Shared memory follows this transaction when it has committed, which is flushed. */
@@ -334,7 +322,6 @@ watch_transaction(void)
 {
 	/* A subtransaction could be rolled back, and the entries would leave all the same. */
 	PX_ASSERT(!IsSubTransaction());
-	PAXOS_ONCE(RegisterXactCallback(end_of_transaction, NULL));
 	paxos_commit_locally();
 }
 

@@ -56,8 +56,7 @@ extern bool paxos_journal_moves_with_cut(px_slot cut);
  */
 extern int paxos_journal_hand_over(Oid log_relid, px_entry entries[PX_JOURNAL_ENTRIES]);
 
-/* In a commit callback, for who cannot wait for the journal's own. */
-extern void paxos_journal_committed(void);
+extern void paxos_journal_at_outcome(bool committed);
 
 /* ---- for everybody ---- */
 

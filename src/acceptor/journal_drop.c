@@ -41,29 +41,19 @@ paxos_journal_drop_access(ObjectAccessType access, Oid class_id, Oid object_id, 
 	dropped_in = GetCurrentSubTransactionId();
 }
 
-static void
-end_of_transaction(XactEvent event, void *arg)
+void
+paxos_journal_drop_at_end(bool committed)
 {
-	if (event == XACT_EVENT_COMMIT && OidIsValid(dropped))
+	if (committed && OidIsValid(dropped))
 		paxos_journal_file_remove(dropped);
-	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT || event == XACT_EVENT_PREPARE)
-		dropped = InvalidOid;
-}
-
-/* A subtransaction that began no later than the one of the DROP, and is still there, contains it. */
-static void
-end_of_subtransaction(SubXactEvent event, SubTransactionId my_subid, SubTransactionId parent_subid,
-					  void *arg)
-{
-	if (event == SUBXACT_EVENT_ABORT_SUB && my_subid <= dropped_in)
-		dropped = InvalidOid;
+	dropped = InvalidOid;
 }
 
 void
-paxos_journal_drop_install(void)
+paxos_journal_drop_at_rollback(SubTransactionId ended)
 {
-	RegisterXactCallback(end_of_transaction, NULL);
-	RegisterSubXactCallback(end_of_subtransaction, NULL);
+	if (ended <= dropped_in)
+		dropped = InvalidOid;
 }
 
 void

@@ -75,7 +75,7 @@ end_overdue_holder(void)
 }
 
 /* End-of-transaction bookkeeping of the lock, before it is released. */
-static void
+void
 paxos_acceptor_lock_forget(void)
 {
 	if (lock_depth == 0)
@@ -85,20 +85,12 @@ paxos_acceptor_lock_forget(void)
 	pg_atomic_write_u64(&paxos_shared->lock_held_since_us, 0);
 }
 
-static void
-forget_at_end(XactEvent event, void *arg)
-{
-	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT)
-		paxos_acceptor_lock_forget();
-}
-
 void
 paxos_acceptor_lock_acquire(void)
 {
 	static TimeoutId look;
 	LOCKTAG tag;
 
-	PAXOS_ONCE(RegisterXactCallback(forget_at_end, NULL));
 	set_lock_tag(&tag);
 	if (LockAcquire(&tag, ExclusiveLock, false, true) == LOCKACQUIRE_NOT_AVAIL)
 	{

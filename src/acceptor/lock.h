@@ -31,4 +31,6 @@ extern void paxos_commit_locally(void);
  * flushed.  Ends a holder that keeps it beyond a bound. */
 extern void paxos_acceptor_lock_acquire(void);
 
+extern void paxos_acceptor_lock_forget(void);
+
 #endif /* PAXOS_ACCEPTOR_LOCK_H */

@@ -17,7 +17,6 @@
 #include "utils/uuid.h"
 
 #include "acceptor/node_row.h"
-#include "base/once.h"
 #include "base/shmem.h"
 #include "tables/table.h"
 
@@ -114,10 +113,10 @@ paxos_node_row_write(const PaxosNodeRow *row)
 
 static bool reload_at_commit = false;
 
-static void
-at_end_of_transaction(XactEvent event, void *arg)
+void
+paxos_node_row_at_outcome(bool committed)
 {
-	if (event == XACT_EVENT_COMMIT && reload_at_commit)
+	if (committed && reload_at_commit)
 	{
 		/* The acceptor lock is still held, so the next load reads the new row. */
 		LWLockAcquire(paxos_identity_lock, LW_EXCLUSIVE);
@@ -127,13 +126,11 @@ at_end_of_transaction(XactEvent event, void *arg)
 		paxos_wake_proposer();
 		paxos_wake_learner();
 	}
-	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT)
-		reload_at_commit = false;
+	reload_at_commit = false;
 }
 
 void
 paxos_node_reload_at_commit(void)
 {
-	PAXOS_ONCE(RegisterXactCallback(at_end_of_transaction, NULL));
 	reload_at_commit = true;
 }

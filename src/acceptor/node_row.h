@@ -45,4 +45,6 @@ extern bool paxos_node_row_read(PaxosNodeRow *row);
 /* Insert it, or replace the one there.  Needs the acceptor lock. */
 extern void paxos_node_row_write(const PaxosNodeRow *row);
 
+extern void paxos_node_row_at_outcome(bool committed);
+
 #endif /* PAXOS_ACCEPTOR_NODE_ROW_H */

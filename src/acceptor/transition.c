@@ -75,7 +75,6 @@
 #include "acceptor/log.h"
 #include "acceptor/transition.h"
 #include "base/alarm.h"
-#include "base/once.h"
 #include "base/shmem.h"
 #include "session/fitness.h"
 #include "session/queue.h"
@@ -83,8 +82,6 @@
 PaxosTransition paxos_staged;
 
 uint64 paxos_my_owner = 0;
-
-static void end_of_transaction(XactEvent event, void *arg);
 
 /*
  * ---- the shared value ----
@@ -173,12 +170,6 @@ paxos_number_this_connection(void)
  * ---- durable transitions ----
  */
 
-static void
-watch_transaction(void)
-{
-	PAXOS_ONCE(RegisterXactCallback(end_of_transaction, NULL));
-}
-
 /* Run the paxos_staged transition on *a, leaving its reply in the paxos_transition_stage. */
 static void
 run(px_acceptor *a, px_acceptor_todo *todo)
@@ -247,7 +238,6 @@ paxos_transition_stage(void)
 {
 	px_acceptor copy;
 
-	watch_transaction();
 	LWLockAcquire(paxos_learner_lock, LW_SHARED);
 	paxos_staged.applied = paxos_shared->applied;
 	paxos_staged.durable = paxos_shared->durable;
@@ -321,22 +311,13 @@ publish(void)
 		paxos_wake_proposer(); /* a candidate may be waiting to catch up */
 }
 
-static void
-end_of_transaction(XactEvent event, void *arg)
+void
+paxos_transition_at_outcome(bool committed)
 {
-	bool commit = event == XACT_EVENT_COMMIT;
-
-	if (event != XACT_EVENT_COMMIT && event != XACT_EVENT_ABORT)
-		return;
-
 	if (paxos_staged.kind != PAXOS_NO_TRANSITION)
 	{
-		if (commit)
-		{
-			/* Or a slot could be known chosen while the journal shows what was replaced there. */
-			paxos_journal_committed();
+		if (committed)
 			publish();
-		}
 		else if (paxos_staged.kind == PAXOS_TO_PREPARE)
 		{
 			LWLockAcquire(paxos_acceptor_lock, LW_EXCLUSIVE);
@@ -362,7 +343,8 @@ end_of_transaction(XactEvent event, void *arg)
 void
 paxos_transition_publish(void)
 {
-	end_of_transaction(XACT_EVENT_COMMIT, NULL);
+	paxos_journal_at_outcome(true);
+	paxos_transition_at_outcome(true);
 }
 
 /*
@@ -565,7 +547,6 @@ paxos_acceptor_mark_busy(const px_accept *m, px_usec now)
 
 	if (a.open && a.owner == paxos_my_owner && a.promised == m->ballot && a.stream == m->stream)
 	{
-		watch_transaction();
 		paxos_staged.busy = now;
 		pg_atomic_write_u64(&paxos_shared->accept_busy_since_us, now);
 	}

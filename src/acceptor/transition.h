@@ -130,4 +130,6 @@ extern void paxos_acceptor_hear_vote(const px_vote *m);
 /* For the proposer: the leader is being heard, although the disk takes its time. */
 extern void paxos_acceptor_mark_busy(const px_accept *m, px_usec now);
 
+extern void paxos_transition_at_outcome(bool committed);
+
 #endif /* PAXOS_ACCEPTOR_TRANSITION_H */

@@ -41,10 +41,10 @@
 #include "acceptor/node.h"
 #include "admin/form.h"
 #include "admin/form_node.h"
+#include "admin/leave.h"
 #include "base/alarm.h"
 #include "base/error.h"
 #include "base/hold_off.h"
-#include "base/once.h"
 #include "base/own_objects.h"
 #include "base/settings.h"
 #include "base/shmem.h"
@@ -329,12 +329,10 @@ clear_tables(Purpose purpose)
 static bool leaving = false;
 
 /* At once, not when the workers have started again and looked. */
-static void
-end_of_leave(XactEvent event, void *arg)
+void
+paxos_leave_at_outcome(bool committed)
 {
-	if (event != XACT_EVENT_COMMIT && event != XACT_EVENT_ABORT)
-		return;
-	if (leaving && event == XACT_EVENT_COMMIT)
+	if (leaving && committed)
 	{
 		paxos_node_forgotten();
 		paxos_journal_file_remove(MyDatabaseId);
@@ -345,7 +343,6 @@ end_of_leave(XactEvent event, void *arg)
 static void
 leave(Purpose purpose)
 {
-	PAXOS_ONCE(RegisterXactCallback(end_of_leave, NULL));
 	leaving = true;
 
 	paxos_hold_off_until_end();

@@ -31,7 +31,6 @@
 #include "analyze/origin.h"
 #include "analyze/restored.h"
 #include "base/compat.h"
-#include "base/once.h"
 #include "base/require.h"
 #include "base/stand_aside.h"
 #include "base/utility.h"
@@ -145,26 +144,23 @@ prepare_commands(void)
 	MemoryContextSwitchTo(caller);
 }
 
-static void
-at_transaction_end(XactEvent event, void *arg)
+void
+paxos_analyze_before_commit(void)
+{
+	if (analyzed != NIL || restores)
+		prepare_commands();
+}
+
+void
+paxos_analyze_at_end(bool committed)
 {
 	ListCell *lc;
 
-	if (event == XACT_EVENT_PRE_COMMIT && (analyzed != NIL || restores))
-		prepare_commands();
-	if (event != XACT_EVENT_COMMIT && event != XACT_EVENT_ABORT && event != XACT_EVENT_PREPARE)
-		return;
-	foreach (lc, event == XACT_EVENT_COMMIT ? commands : NIL)
+	foreach (lc, committed ? commands : NIL)
 		(void) paxos_submit_and_leave(((StringInfo) lfirst(lc))->data,
 									  ((StringInfo) lfirst(lc))->len, false);
 	analyzed = commands = NIL;
 	restores = false;
-}
-
-static void
-watch_transaction(void)
-{
-	PAXOS_ONCE(RegisterXactCallback(at_transaction_end, NULL));
 }
 
 /* ---- the statement ---- */
@@ -221,7 +217,6 @@ note_tables(const VacuumStmt *stmt)
 	List *relids = stmt->rels == NIL ? all_tables() : NIL;
 	ListCell *lc;
 
-	watch_transaction();
 	foreach (lc, stmt->rels)
 	{
 		const VacuumRelation *named = lfirst_node(VacuumRelation, lc);
@@ -262,6 +257,5 @@ paxos_analyze_access(ObjectAccessType access, Oid class_id, Oid object_id, int s
 	if (access != OAT_FUNCTION_EXECUTE || !paxos_function_sets_statistics(object_id) ||
 		!tells_others())
 		return;
-	watch_transaction();
 	restores = true;
 }

@@ -10,4 +10,7 @@
 extern PaxosUtilityHandler paxos_analyze_utility;
 extern PaxosAccessHandler paxos_analyze_access;
 
+extern void paxos_analyze_before_commit(void);
+extern void paxos_analyze_at_end(bool committed);
+
 #endif /* PAXOS_ANALYZE_ORIGIN_H */

@@ -8,7 +8,6 @@
  */
 #include "postgres.h"
 
-#include "access/xact.h"
 #include "catalog/namespace.h"
 #include "storage/ipc.h"
 #include "utils/memutils.h"
@@ -19,9 +18,12 @@ typedef struct Callback
 {
 	void (*function)(void);
 	bool has_run;
-	bool is_registered_again;
 	MemoryContextCallback after_commit;
+	struct Callback *next;
 } Callback;
+
+/* Those that have been registered only once, newest first. */
+static Callback *pending = NULL;
 
 static void
 run_once(int code, Datum arg)
@@ -40,20 +42,17 @@ register_callback(void *callback)
 	before_shmem_exit(run_once, PointerGetDatum(callback));
 }
 
-static void
-at_transaction_end(XactEvent event, void *arg)
+void
+paxos_early_exit_at_commit(void)
 {
-	Callback *callback = arg;
 	Oid schema;
 	Oid toast_schema;
 
-	if (event != XACT_EVENT_COMMIT || callback->is_registered_again || proc_exit_inprogress)
+	if (pending == NULL || proc_exit_inprogress)
 		return;
 	GetTempNamespaceState(&schema, &toast_schema);
-	if (!OidIsValid(schema))
-		return;
-	callback->is_registered_again = true;
-	MemoryContextRegisterResetCallback(TopTransactionContext, &callback->after_commit);
+	for (; pending != NULL && OidIsValid(schema); pending = pending->next)
+		MemoryContextRegisterResetCallback(TopTransactionContext, &pending->after_commit);
 }
 
 void
@@ -61,7 +60,8 @@ paxos_at_early_exit(void (*function)(void))
 {
 	Callback *callback = MemoryContextAlloc(TopMemoryContext, sizeof(Callback));
 
-	*callback = (Callback){.function = function, .after_commit = {register_callback, callback}};
+	*callback = (Callback){
+		.function = function, .after_commit = {register_callback, callback}, .next = pending};
+	pending = callback;
 	register_callback(callback);
-	RegisterXactCallback(at_transaction_end, callback);
 }

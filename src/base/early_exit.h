@@ -8,4 +8,6 @@
 /* As before_shmem_exit(), for what other sessions wait for. */
 extern void paxos_at_early_exit(void (*function)(void));
 
+extern void paxos_early_exit_at_commit(void);
+
 #endif /* PAXOS_BASE_EARLY_EXIT_H */

@@ -203,9 +203,8 @@ paxos_workers_forget_database(int cluster)
 /* The first subtransaction that has called paxos_hold_off_until_end(), and still stands. */
 static SubTransactionId held_in = InvalidSubTransactionId;
 
-/* Subtransactions are numbered in the order in which they begin. */
-static void
-release_from(SubTransactionId ended)
+void
+paxos_hold_off_release(SubTransactionId ended)
 {
 	if (held_in < ended)
 		return;
@@ -213,26 +212,9 @@ release_from(SubTransactionId ended)
 	paxos_workers_hold_off(paxos_cluster, false);
 }
 
-static void
-end_of_transaction(XactEvent event, void *arg)
-{
-	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT || event == XACT_EVENT_PREPARE)
-		release_from(TopSubTransactionId);
-}
-
-static void
-end_of_subtransaction(SubXactEvent event, SubTransactionId ended, SubTransactionId parent,
-					  void *arg)
-{
-	if (event == SUBXACT_EVENT_ABORT_SUB)
-		release_from(ended);
-}
-
 void
 paxos_hold_off_until_end(void)
 {
-	PAXOS_ONCE(RegisterXactCallback(end_of_transaction, NULL));
-	PAXOS_ONCE(RegisterSubXactCallback(end_of_subtransaction, NULL));
 	paxos_workers_hold_off(paxos_cluster, true);
 	if (held_in == InvalidSubTransactionId)
 		held_in = GetCurrentSubTransactionId();

@@ -31,4 +31,6 @@ extern void paxos_workers_forget_database(int cluster);
 /* For workers, before they connect to the database (base/worker.c). */
 extern void paxos_wait_while_held_off(void);
 
+extern void paxos_hold_off_release(SubTransactionId ended);
+
 #endif /* PAXOS_BASE_HOLD_OFF_H */

@@ -1,6 +1,6 @@
 /*
  * once.h
- *	  Executes a statement the first time a process comes to it, as to register a callback.
+ *	  Executes a statement the first time a process comes to it.
  */
 #ifndef PAXOS_BASE_ONCE_H
 #define PAXOS_BASE_ONCE_H

@@ -68,17 +68,10 @@ lose_powers(void)
 	forget_domain_constraints();
 }
 
-static void
-at_subtransaction_end(SubXactEvent event, SubTransactionId id, SubTransactionId parent, void *arg)
+void
+paxos_powers_at_rollback(SubTransactionId ended)
 {
-	if (event == SUBXACT_EVENT_ABORT_SUB && id <= powers_taken_in)
-		lose_powers();
-}
-
-static void
-at_transaction_end(XactEvent event, void *arg)
-{
-	if (event == XACT_EVENT_ABORT && paxos_has_powers())
+	if (ended <= powers_taken_in)
 		lose_powers();
 }
 
@@ -128,15 +121,8 @@ paxos_note_issuer(void)
 PaxosPowers
 paxos_take_powers(void)
 {
-	static bool registered = false;
 	PaxosPowers before;
 
-	if (!registered)
-	{
-		RegisterSubXactCallback(at_subtransaction_end, NULL);
-		RegisterXactCallback(at_transaction_end, NULL);
-		registered = true;
-	}
 	paxos_note_issuer();
 	before.taken_in = powers_taken_in;
 	if (!paxos_has_powers())

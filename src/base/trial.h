@@ -150,4 +150,6 @@ extern Oid paxos_issuer(void);
 extern void paxos_simplify_as(Oid owner, const char *description, void (*simplify)(void *arg),
 							  void *arg);
 
+extern void paxos_powers_at_rollback(SubTransactionId ended);
+
 #endif /* PAXOS_BASE_TRIAL_H */

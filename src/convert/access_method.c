@@ -63,7 +63,6 @@
 #include "base/address_list.h"
 #include "base/catalog_scan.h"
 #include "base/compat.h"
-#include "base/once.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "convert/access_method.h"
@@ -302,19 +301,17 @@ paxos_becoming_begin(Oid relid, uint64 set, bool made)
 
 static uint64 shipping = 0;
 
-static void
-at_transaction_end(XactEvent event, void *arg)
+void
+paxos_becoming_at_abort(void)
 {
-	if (event != XACT_EVENT_ABORT || shipping == 0)
-		return;
-	paxos_part_give_up(shipping);
+	if (shipping != 0)
+		paxos_part_give_up(shipping);
 	shipping = 0;
 }
 
 void
 paxos_becoming_ships(uint64 set)
 {
-	PAXOS_ONCE(RegisterXactCallback(at_transaction_end, NULL));
 	shipping = set;
 	pg_atomic_write_u32(&paxos_shared->becoming, 1);
 }

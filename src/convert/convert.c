@@ -28,7 +28,6 @@
 #include "acceptor/configuration.h"
 #include "base/compat.h"
 #include "base/error.h"
-#include "base/once.h"
 #include "base/require.h"
 #include "base/shmem.h"
 #include "base/trial.h"
@@ -126,12 +125,12 @@ report_sent(int64 rows, int64 bytes)
 }
 
 /* A witness does not know whether a write set has been certified, so it is told separately. */
-static void
-at_transaction_end(XactEvent event, void *arg)
+void
+paxos_conversion_at_outcome(bool committed)
 {
-	if (progress.pid == 0 || (event != XACT_EVENT_COMMIT && event != XACT_EVENT_ABORT))
+	if (progress.pid == 0)
 		return;
-	if (event == XACT_EVENT_COMMIT && for_witnesses != NULL)
+	if (committed && for_witnesses != NULL)
 		(void) paxos_submit_and_leave(for_witnesses, for_witnesses_len, false);
 	for_witnesses = NULL;
 	paxos_parallel_apply_required = false;
@@ -186,7 +185,6 @@ begin_conversion(bool is_dry_run)
 	if (!pg_strong_random(&conversion.seed, sizeof(conversion.seed)))
 		ereport(ERROR,
 				(errcode(ERRCODE_INTERNAL_ERROR), errmsg("could not generate random values")));
-	PAXOS_ONCE(RegisterXactCallback(at_transaction_end, NULL));
 
 	progress = (PaxosConversionProgress){
 		.pid = MyProcPid, .dry_run = is_dry_run, .started = GetCurrentTimestamp()};

@@ -163,10 +163,8 @@ paxos_admission_before_statement(void)
 }
 
 void
-paxos_admission_at_transaction_end(XactEvent event)
+paxos_admission_before_commit(void)
 {
-	if (event != XACT_EVENT_PRE_COMMIT && event != XACT_EVENT_PRE_PREPARE)
-		return;
 	if (unlikely(is_logging_in))
 		finish_login();
 	else if (unlikely(needs_check()) && TransactionIdIsValid(GetTopTransactionIdIfAny()))

@@ -18,6 +18,6 @@ extern void paxos_admission_at_login(const Port *port, int status);
 extern void paxos_admission_before_statement(void);
 
 /* Before the transaction's write set is proposed. */
-extern void paxos_admission_at_transaction_end(XactEvent event);
+extern void paxos_admission_before_commit(void);
 
 #endif /* PAXOS_DRAIN_ADMISSION_H */

@@ -72,18 +72,12 @@ paxos_logical_target_access(ObjectAccessType access, Oid class_id, Oid object_id
 }
 
 /* A worker reads its subscription in a separate transaction, before it connects to the publisher. */
-static void
-before_commit(XactEvent event, void *arg)
+void
+paxos_logical_target_before_commit(void)
 {
-	if (MySubscription == NULL || worker_has_checked || event != XACT_EVENT_PRE_COMMIT)
+	if (MySubscription == NULL || worker_has_checked)
 		return;
 	checked_schema = paxos_own_schema();
 	check_targets(MySubscription->oid, false);
 	worker_has_checked = true;
-}
-
-void
-paxos_logical_target_install(void)
-{
-	RegisterXactCallback(before_commit, NULL);
 }

@@ -7,7 +7,8 @@
 
 #include "base/hook_call.h"
 
-extern void paxos_logical_target_install(void);
 extern PaxosAccessHandler paxos_logical_target_access;
+
+extern void paxos_logical_target_before_commit(void);
 
 #endif /* PAXOS_GUARD_LOGICAL_TARGET_H */

@@ -239,16 +239,11 @@ flush(void)
 	return result;
 }
 
-static void
-at_transaction_end(XactEvent event, void *arg)
+/* The first commit of a process is that of its login, before anything else has replaced the table. */
+void
+paxos_client_message_at_commit(void)
 {
-	/* In this order, or the transaction that closes a database would be refused itself. */
-	paxos_admission_at_transaction_end(event);
-	paxos_mark_at_transaction_end(event);
-	paxos_ddl_at_transaction_end(event);
-
-	/* The first commit of a process is that of its login, before anything else has replaced the table. */
-	if (event != XACT_EVENT_COMMIT || MyBackendType != B_BACKEND || to_client != NULL)
+	if (to_client != NULL || MyBackendType != B_BACKEND)
 		return;
 	to_client = PqCommMethods;
 	watching = *to_client;
@@ -260,7 +255,6 @@ at_transaction_end(XactEvent event, void *arg)
 void
 paxos_client_message_install(void)
 {
-	RegisterXactCallback(at_transaction_end, NULL);
 	paxos_ddl_propagate_install();
 
 	/* A statement can have been under way when its database was closed. */

@@ -7,4 +7,6 @@
 
 extern void paxos_client_message_install(void);
 
+extern void paxos_client_message_at_commit(void);
+
 #endif /* PAXOS_HOOKS_CLIENT_MESSAGE_H */

@@ -133,21 +133,18 @@ paxos_database_defaults_update(void)
 }
 
 /* The first transaction of a process is that of its login, which ends with all settings in place. */
-static void
-at_transaction_end(XactEvent event, void *arg)
+void
+paxos_database_defaults_before_commit(void)
 {
-	if (event == XACT_EVENT_PRE_COMMIT && !logged_in)
-	{
-		logged_in = true;
-		paxos_database_defaults_update();
-		paxos_login_triggers_decide();
-	}
-	else if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT || event == XACT_EVENT_PREPARE)
-		checked = false;
+	if (logged_in)
+		return;
+	logged_in = true;
+	paxos_database_defaults_update();
+	paxos_login_triggers_decide();
 }
 
 void
-paxos_database_defaults_install(void)
+paxos_database_defaults_forget(void)
 {
-	RegisterXactCallback(at_transaction_end, NULL);
+	checked = false;
 }

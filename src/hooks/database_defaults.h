@@ -5,9 +5,10 @@
 #ifndef PAXOS_HOOKS_DATABASE_DEFAULTS_H
 #define PAXOS_HOOKS_DATABASE_DEFAULTS_H
 
-extern void paxos_database_defaults_install(void);
-
 /* For hooks/chains.c. */
 extern void paxos_database_defaults_update(void);
+
+extern void paxos_database_defaults_before_commit(void);
+extern void paxos_database_defaults_forget(void);
 
 #endif /* PAXOS_HOOKS_DATABASE_DEFAULTS_H */

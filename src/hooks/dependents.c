@@ -655,25 +655,25 @@ paxos_dependents_access(ObjectAccessType access, Oid class_id, Oid object_id, in
 		note_change(access, class_id, object_id, sub_id, arg);
 }
 
-static void
-at_transaction_end(XactEvent event, void *arg)
+void
+paxos_dependents_before_commit(void)
 {
-	if (event == XACT_EVENT_PRE_COMMIT && check_at_commit)
+	if (check_at_commit)
 		paxos_dependents_check(0);
-	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT || event == XACT_EVENT_PREPARE)
-	{
-		touched = NIL; /* the memory goes with the transaction */
-		check_at_commit = false;
-	}
+}
+
+void
+paxos_dependents_forget(void)
+{
+	touched = NIL; /* the memory goes with the transaction */
+	check_at_commit = false;
 }
 
 /* A subtransaction that rolls back takes its own objects with it, and no others. */
-static void
-forget_touched_inside(SubXactEvent event, SubTransactionId my_subid, SubTransactionId parent_subid,
-					  void *arg)
+void
+paxos_dependents_at_rollback(SubTransactionId ended)
 {
-	while (event == SUBXACT_EVENT_ABORT_SUB && touched != NIL &&
-		   ((Touched *) llast(touched))->subtransaction >= my_subid)
+	while (touched != NIL && ((Touched *) llast(touched))->subtransaction >= ended)
 		touched = list_delete_last(touched);
 }
 
@@ -684,6 +684,4 @@ paxos_dependents_install(void)
 	paxos_require_cast = paxos_ddl_require_cast;
 	paxos_ask_for_built_ins = paxos_members_compare_built_ins;
 	paxos_lock_schema_with = paxos_lock_object_for_apply;
-	RegisterXactCallback(at_transaction_end, NULL);
-	RegisterSubXactCallback(forget_touched_inside, NULL);
 }

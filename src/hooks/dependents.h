@@ -24,4 +24,8 @@ extern void paxos_dependents_check(uint64 began);
 extern void paxos_dependents_install(void);
 extern PaxosAccessHandler paxos_dependents_access;
 
+extern void paxos_dependents_before_commit(void);
+extern void paxos_dependents_forget(void);
+extern void paxos_dependents_at_rollback(SubTransactionId ended);
+
 #endif /* PAXOS_HOOKS_DEPENDENTS_H */

@@ -108,19 +108,24 @@ PG_FUNCTION_INFO_V1(paxos_backstop_install);
 
 /* The extension came or went: tell the workers when it is committed. */
 static bool wake_at_commit = false;
+static bool has_seen_prepare =
+	false; /* as a statement; the workers of subscriptions execute none */
 
 static const char *const use_functions =
 	"Use paxos_insert_if_not_exists(), paxos_cas(), paxos_update_if(), paxos_delete_if() or paxos_upsert().";
 
 /*
  * A prepared transaction cannot be ended by the learner: what it has locked
- * would stand in the way until somebody remembers it.
+ * would stand in the way until somebody remembers it.  An error in the statement itself would leave
+ * the block open, but a PREPARE TRANSACTION that fails must roll back.
  */
-static void
-refuse_prepare(void)
+void
+paxos_guard_before_prepare(void)
 {
 	ListCell *lc;
 
+	if (!has_seen_prepare || !paxos_extension_here())
+		return;
 	foreach (lc, paxos_locked_relations())
 	{
 		Oid table = paxos_consensus_owner(lfirst_oid(lc));
@@ -132,24 +137,6 @@ refuse_prepare(void)
 							get_rel_name(table)),
 					 errdetail("Its locks would keep this node from applying the log.")));
 	}
-}
-
-static void
-after_deferred_triggers(XactEvent event, void *arg)
-{
-	if (event == XACT_EVENT_PRE_PREPARE && paxos_extension_here())
-		refuse_prepare();
-}
-
-/* An error in the statement itself would leave the block open.  A PREPARE TRANSACTION that fails must roll back. */
-static void
-check_prepare(void)
-{
-	static bool registered = false;
-
-	if (!registered)
-		RegisterXactCallback(after_deferred_triggers, NULL);
-	registered = true;
 }
 
 /* Rows that have no key are known by their place, even if they are only locked. */
@@ -477,7 +464,7 @@ paxos_guard_utility(PaxosUtility *u)
 	{
 		if (((TransactionStmt *) parse)->kind == TRANS_STMT_PREPARE &&
 			!IsAbortedTransactionBlockState() && paxos_extension_here())
-			check_prepare();
+			has_seen_prepare = true;
 		paxos_utility_next(u);
 		return;
 	}
@@ -561,27 +548,13 @@ paxos_guard_utility(PaxosUtility *u)
 	PAXOS_WITH_FLAG(paxos_local_statement, false, paxos_events_around(u, route_statement));
 }
 
-static void
-at_transaction_end(XactEvent event, void *arg)
+void
+paxos_guard_at_end(bool committed)
 {
-	switch (event)
+	if (committed && wake_at_commit)
 	{
-		case XACT_EVENT_PRE_COMMIT:
-		case XACT_EVENT_PRE_PREPARE:
-			paxos_other_database_before_commit(event == XACT_EVENT_PRE_PREPARE);
-			return;
-		case XACT_EVENT_COMMIT:
-			if (wake_at_commit)
-			{
-				paxos_wake_proposer();
-				paxos_wake_learner();
-			}
-			break;
-		case XACT_EVENT_ABORT:
-		case XACT_EVENT_PREPARE:
-			break;
-		default:
-			return;
+		paxos_wake_proposer();
+		paxos_wake_learner();
 	}
 	wake_at_commit = false;
 	paxos_dropping_extension = false;
@@ -594,7 +567,6 @@ paxos_guard_install(void)
 {
 	paxos_dependents_install();
 	paxos_local_alter_install();
-	RegisterXactCallback(at_transaction_end, NULL);
 }
 
 /* ------------------------------------------------------------------

@@ -12,4 +12,7 @@
 extern void paxos_guard_install(void); /* hooks/guard.c */
 extern PaxosUtilityHandler paxos_guard_utility;
 
+extern void paxos_guard_before_prepare(void);
+extern void paxos_guard_at_end(bool committed);
+
 #endif /* PAXOS_HOOKS_GUARD_H */

@@ -74,26 +74,15 @@ paxos_index_builder_access(ObjectAccessType access, Oid class_id, Oid object_id,
 }
 
 /* An abort restores the user of the transaction's start, who is the owner after the first commit. */
-static void
-at_transaction_end(XactEvent event, void *arg)
+void
+paxos_index_builder_at_abort(void)
 {
-	if (event != XACT_EVENT_ABORT || !OidIsValid(caller))
+	if (!OidIsValid(caller))
 		return;
 	SetUserIdAndSecContext(caller, 0);
 	caller = InvalidOid;
 	marks_next_relation = false;
 	paxos_end_trying(false);
-}
-
-static void
-register_callback(void)
-{
-	static bool registered = false;
-
-	if (registered)
-		return;
-	RegisterXactCallback(at_transaction_end, NULL);
-	registered = true;
 }
 
 static void
@@ -161,7 +150,6 @@ build(const PaxosDdlOp *op, Oid table, uint64 key, MemoryContext context)
 	Oid earlier = find_pending(table, key, false);
 	Oid index;
 
-	register_callback();
 	MemoryContextSwitchTo(context);
 	caller = GetUserId();
 	(void) paxos_begin_trying();

@@ -9,4 +9,6 @@
 
 extern PaxosAccessHandler paxos_index_builder_access;
 
+extern void paxos_index_builder_at_abort(void);
+
 #endif /* PAXOS_INDEXES_BUILDER_H */

@@ -164,14 +164,14 @@ check_not_named(ObjectAddress *index, Oid table)
 	}
 }
 
-static void
-before_commit(XactEvent event, void *arg)
+void
+paxos_reindex_before_commit(void)
 {
 	ObjectAddress indexed = {RelationRelationId, InvalidOid, 0}; /* it can be a TOAST table */
 	int64 id;
 	ListCell *lc;
 
-	if (event != XACT_EVENT_PRE_COMMIT || !OidIsValid(new_index) || proc_exit_inprogress)
+	if (!OidIsValid(new_index) || proc_exit_inprogress)
 		return;
 	mark_copies();
 	indexed.objectId = IndexGetRelation(new_index, true);
@@ -189,12 +189,8 @@ before_commit(XactEvent event, void *arg)
 void
 paxos_reindex_run(PaxosUtility *u)
 {
-	static bool registered = false;
 	bool was_running = running; /* the function of an index can run REINDEX, too */
 
-	if (!registered)
-		RegisterXactCallback(before_commit, NULL);
-	registered = true;
 	running = true;
 	PG_TRY();
 	{

@@ -12,4 +12,6 @@ extern void paxos_reindex_run(PaxosUtility *u);
 
 extern PaxosAccessHandler paxos_reindex_access;
 
+extern void paxos_reindex_before_commit(void);
+
 #endif /* PAXOS_INDEXES_REINDEX_H */

@@ -144,19 +144,17 @@ reject_unseen_writes(void)
 						errhint("Use the functions of schema pg_catalog.")));
 }
 
-static void
-at_transaction_end(XactEvent event, void *arg)
+void
+paxos_large_object_before_commit(void)
 {
-	bool succeeds = event == XACT_EVENT_PRE_COMMIT || event == XACT_EVENT_PRE_PREPARE ||
-					event == XACT_EVENT_PARALLEL_PRE_COMMIT;
 	ResourceOwner caller = CurrentResourceOwner;
 
-	if (succeeds && indexes[0].rel == NULL)
+	if (indexes[0].rel == NULL)
 		reject_unseen_writes();
 	CurrentResourceOwner = TopTransactionResourceOwner;
 	for (int i = 0; i < lengthof(indexes); i++)
 	{
-		if (succeeds && indexes[i].rel != NULL)
+		if (indexes[i].rel != NULL)
 			index_close(indexes[i].rel, NoLock);
 		indexes[i].rel = NULL;
 	}
@@ -164,9 +162,10 @@ at_transaction_end(XactEvent event, void *arg)
 }
 
 void
-paxos_large_object_install(void)
+paxos_large_object_watch_end(void)
 {
-	RegisterXactCallback(at_transaction_end, NULL);
+	for (int i = 0; i < lengthof(indexes); i++)
+		indexes[i].rel = NULL;
 }
 
 static void

@@ -8,6 +8,8 @@
 #include "base/hook_call.h"
 
 extern PaxosAccessHandler paxos_large_object_access;
-extern void paxos_large_object_install(void);
+
+extern void paxos_large_object_before_commit(void);
+extern void paxos_large_object_watch_end(void);
 
 #endif /* PAXOS_LARGE_OBJECTS_WATCH_H */

@@ -276,10 +276,10 @@ settle(bool wait)
 		paxos_session_holds_locks(false);
 }
 
-static void
-at_release(ResourceReleasePhase phase, bool committed, bool top_level, void *arg)
+void
+paxos_advisory_after_locks(bool committed, bool top_level)
 {
-	if (phase != RESOURCE_RELEASE_AFTER_LOCKS || n_taken == 0 || (committed && !top_level))
+	if (n_taken == 0 || (committed && !top_level))
 		return;
 
 	/* This is called for each cursor, too, and every call could wait with interrupts held. */
@@ -307,11 +307,9 @@ before_retry(void)
 }
 
 /* A prepared transaction belongs to no session. */
-static void
-at_transaction_end(XactEvent event, void *arg)
+void
+paxos_advisory_before_prepare(void)
 {
-	if (event != XACT_EVENT_PRE_PREPARE)
-		return;
 	for (int i = 0; i < n_taken; i++)
 	{
 		if (taken[i].of_transaction)
@@ -725,7 +723,5 @@ paxos_advisory_replace(FuncExpr *call)
 void
 paxos_advisory_install(void)
 {
-	RegisterXactCallback(at_transaction_end, NULL);
-	RegisterResourceReleaseCallback(at_release, NULL);
 	paxos_retry_hook = before_retry;
 }

@@ -40,4 +40,7 @@ extern char *paxos_advisory_named(const char *name);
 /* Before paxos_commit_install(), so that it acts when the turn is over. */
 extern void paxos_advisory_install(void);
 
+extern void paxos_advisory_before_prepare(void);
+extern void paxos_advisory_after_locks(bool committed, bool top_level);
+
 #endif /* PAXOS_LEASES_ADVISORY_H */

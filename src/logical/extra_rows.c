@@ -81,29 +81,18 @@ paxos_extra_row_take(uint64 before, Size *bytes)
 	return &extra->row;
 }
 
-static void
-at_subtransaction_end(SubXactEvent event, SubTransactionId mine, SubTransactionId parent, void *arg)
+void
+paxos_extra_rows_at_rollback(SubTransactionId ended)
 {
-	if (event != SUBXACT_EVENT_ABORT_SUB)
-		return;
-	while (n_taken > 0 && ((ExtraRow *) list_nth(rows, n_taken - 1))->taken_in >= mine)
+	while (n_taken > 0 && ((ExtraRow *) list_nth(rows, n_taken - 1))->taken_in >= ended)
 		n_taken--;
-	while (rows != NIL && ((ExtraRow *) llast(rows))->added_in >= mine)
+	while (rows != NIL && ((ExtraRow *) llast(rows))->added_in >= ended)
 		rows = list_delete_last(rows);
 }
 
-static void
-at_transaction_end(XactEvent event, void *arg)
+void
+paxos_extra_rows_forget(void)
 {
-	if (event != XACT_EVENT_COMMIT && event != XACT_EVENT_ABORT && event != XACT_EVENT_PREPARE)
-		return;
 	rows = NIL;
 	n_taken = 0;
-}
-
-void
-paxos_extra_rows_install(void)
-{
-	RegisterXactCallback(at_transaction_end, NULL);
-	RegisterSubXactCallback(at_subtransaction_end, NULL);
 }

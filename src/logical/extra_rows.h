@@ -27,6 +27,7 @@ extern PaxosExtraRowNeed paxos_extra_rows_need(void);
 /* The next row that has not been sent, if it was added before that serial number; otherwise NULL. */
 extern const PaxosSetRow *paxos_extra_row_take(uint64 before, Size *bytes);
 
-extern void paxos_extra_rows_install(void);
+extern void paxos_extra_rows_at_rollback(SubTransactionId ended);
+extern void paxos_extra_rows_forget(void);
 
 #endif /* PAXOS_LOGICAL_EXTRA_ROWS_H */

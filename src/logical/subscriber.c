@@ -375,23 +375,19 @@ before_commit(void)
 	PopActiveSnapshot();
 }
 
-static void
-at_transaction_end(XactEvent event, void *arg)
+void
+paxos_subscriber_before_commit(void)
 {
-	if (MySubscription == NULL)
-		return;
-	if (event == XACT_EVENT_PRE_COMMIT)
+	if (MySubscription != NULL)
 		before_commit();
-	else
-		truncated = NIL;
-
-	/* With disable_on_error, PostgreSQL 15 goes on to another commit, which would advance the origin past the failed one. */
-	if (event == XACT_EVENT_ABORT)
-		replorigin_session_origin_lsn = InvalidXLogRecPtr;
 }
 
 void
-paxos_subscriber_install(void)
+paxos_subscriber_at_end(bool aborted)
 {
-	RegisterXactCallback(at_transaction_end, NULL);
+	truncated = NIL;
+
+	/* With disable_on_error, PostgreSQL 15 goes on to another commit, which would advance the origin past the failed one. */
+	if (aborted && MySubscription != NULL)
+		replorigin_session_origin_lsn = InvalidXLogRecPtr;
 }

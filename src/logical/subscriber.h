@@ -10,6 +10,7 @@
 /* For the backstop: if this is a subscription's worker, announces the change to its write set, and returns true. */
 extern bool paxos_subscriber_announce(const TriggerData *trigger);
 
-extern void paxos_subscriber_install(void);
+extern void paxos_subscriber_before_commit(void);
+extern void paxos_subscriber_at_end(bool aborted);
 
 #endif /* PAXOS_LOGICAL_SUBSCRIBER_H */

@@ -25,7 +25,6 @@
 #include "utils/timestamp.h"
 
 #include "base/compat.h"
-#include "base/once.h"
 #include "base/shmem.h"
 #include "net/connection.h"
 #include "net/login.h"
@@ -112,14 +111,12 @@ paxos_conn_libpq(PaxosConn *c)
 }
 
 /* The transaction ends: with it the connections that belong to it. */
-static void
-xact_callback(XactEvent event, void *arg)
+void
+paxos_conn_at_end(void)
 {
 	PaxosConn *c;
 	PaxosConn *next;
 
-	if (event != XACT_EVENT_COMMIT && event != XACT_EVENT_ABORT && event != XACT_EVENT_PREPARE)
-		return;
 	for (c = open_conns; c != NULL; c = next)
 	{
 		next = c->next;
@@ -247,8 +244,6 @@ PaxosConn *
 paxos_conn_connect(const char *conninfo, const char *application_name, int timeout_ms, char **error)
 {
 	PaxosConn *c;
-
-	PAXOS_ONCE(RegisterXactCallback(xact_callback, NULL));
 
 	c = MemoryContextAllocZero(TopMemoryContext, sizeof(PaxosConn));
 	c->next = open_conns;

@@ -100,4 +100,6 @@ extern bool paxos_conn_send(PaxosConn *c, const char *sql, int n_params, const c
 extern PGresult *paxos_conn_result(PaxosConn *c, char **error);
 extern int paxos_conn_wait(PaxosConn *const *conns, int n, px_usec deadline);
 
+extern void paxos_conn_at_end(void);
+
 #endif /* PAXOS_NET_CONNECTION_H */

@@ -179,13 +179,10 @@ paxos_notified_replace(FuncExpr *call)
  */
 
 /* What a subtransaction and those in it have said stands at the end. */
-static void
-at_subtransaction_end(SubXactEvent event, SubTransactionId my_subid, SubTransactionId parent_subid,
-					  void *arg)
+void
+paxos_notified_at_rollback(SubTransactionId ended)
 {
-	if (event != SUBXACT_EVENT_ABORT_SUB)
-		return;
-	while (n_said > 0 && said_in[n_said - 1] >= my_subid)
+	while (n_said > 0 && said_in[n_said - 1] >= ended)
 	{
 		n_said--;
 		said_bytes -= bytes_of(&said[n_said]);
@@ -193,22 +190,13 @@ at_subtransaction_end(SubXactEvent event, SubTransactionId my_subid, SubTransact
 	}
 }
 
-static void
-at_transaction_end(XactEvent event, void *arg)
+void
+paxos_notified_forget(void)
 {
-	if (event != XACT_EVENT_COMMIT && event != XACT_EVENT_ABORT && event != XACT_EVENT_PREPARE)
-		return;
 	said = NULL;
 	said_in = NULL;
 	known = NULL;
 	n_said = room = 0;
 	said_bytes = 0;
 	said_here = false;
-}
-
-void
-paxos_notified_install(void)
-{
-	RegisterXactCallback(at_transaction_end, NULL);
-	RegisterSubXactCallback(at_subtransaction_end, NULL);
 }

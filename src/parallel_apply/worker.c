@@ -96,10 +96,10 @@ take_job(const PaxosWorkerArgument *argument)
 }
 
 /* The learner need not wait until the files of a rewritten table have been removed. */
-static void
-end_turn(ResourceReleasePhase phase, bool committed, bool top_level, void *arg)
+void
+paxos_parallel_worker_after_locks(void)
 {
-	if (top_level && phase == RESOURCE_RELEASE_AFTER_LOCKS && paxos_job_step(job, PX_JOB_COMMIT))
+	if (job != NULL && paxos_job_step(job, PX_JOB_COMMIT))
 		paxos_wake_learner();
 }
 
@@ -232,7 +232,6 @@ paxos_parallel_worker_main(Datum arg)
 	/* the log is durable already; see the top of learner/slots.c */
 	SetConfigOption("synchronous_commit", "off", PGC_SUSET, PGC_S_OVERRIDE);
 	SetConfigOption("lock_timeout", LOCK_TIMEOUT, PGC_SUSET, PGC_S_OVERRIDE);
-	RegisterResourceReleaseCallback(end_turn, NULL);
 	paxos_bypass_like_learner();
 	paxos_yield_spares = spares;
 	paxos_apply_progress = &job->part;

@@ -15,4 +15,6 @@ typedef struct PaxosWorkerArgument
 
 extern PGDLLEXPORT void paxos_parallel_worker_main(Datum arg);
 
+extern void paxos_parallel_worker_after_locks(void);
+
 #endif /* PAXOS_PARALLEL_APPLY_WORKER_H */

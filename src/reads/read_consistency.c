@@ -660,21 +660,13 @@ paxos_read_utility(PaxosUtility *u)
 		prepare_block();
 }
 
-static void
-at_transaction_end(XactEvent event, void *arg)
+void
+paxos_read_forget(void)
 {
-	if (event != XACT_EVENT_COMMIT && event != XACT_EVENT_ABORT && event != XACT_EVENT_PREPARE)
-		return;
 	block = nothing;
 	block_target = 0;
 	block_shows = 0;
 	paxos_snapshot_at_transaction_end();
 	paxos_read_as_it_is = false;
 	paxos_transparent_at_transaction_end();
-}
-
-void
-paxos_read_install(void)
-{
-	RegisterXactCallback(at_transaction_end, NULL);
 }

@@ -26,9 +26,10 @@ extern void paxos_read_before_function_call(void);
 /* 55000 if this is a consensus table and the node a witness, which has no rows to show. */
 extern void paxos_refuse_on_witness(Oid table);
 
-extern void paxos_read_install(void);
 extern PaxosExecutorHandler paxos_read_start;
 extern PaxosExecutorHandler paxos_read_within;
 extern PaxosUtilityHandler paxos_read_utility;
+
+extern void paxos_read_forget(void);
 
 #endif /* PAXOS_READS_READ_CONSISTENCY_H */

@@ -303,14 +303,17 @@ after_end(bool committed)
 }
 
 void
-paxos_mark_at_transaction_end(XactEvent event)
+paxos_mark_before_commit(bool prepares)
 {
-	if (!may_have_changed)
-		return;
-	if (event == XACT_EVENT_PRE_COMMIT)
-		before_commit();
-	else if (event == XACT_EVENT_PRE_PREPARE)
+	if (may_have_changed && prepares)
 		before_prepare();
-	else
-		after_end(event == XACT_EVENT_COMMIT);
+	else if (may_have_changed)
+		before_commit();
+}
+
+void
+paxos_mark_at_end(bool committed)
+{
+	if (may_have_changed)
+		after_end(committed);
 }

@@ -36,7 +36,8 @@ extern void paxos_mark_load(void);
 
 extern void paxos_mark_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id,
 							  void *arg);
-extern void paxos_mark_at_transaction_end(XactEvent event);
+extern void paxos_mark_before_commit(bool prepares);
+extern void paxos_mark_at_end(bool committed);
 
 extern Size paxos_mark_shmem_size(void);
 extern void paxos_mark_shmem_init(void);

@@ -20,7 +20,6 @@
 #include "storage/shmem.h"
 
 #include "base/clusters.h"
-#include "base/once.h"
 #include "base/settings.h"
 #include "feed/kv_version.h"
 #include "feed/record.h"
@@ -81,22 +80,20 @@ paxos_turn_last_slot(void)
  * Before the locks of the transaction are released: who has waited for one of its rows
  * reads the base after this.
  */
-static void
-at_transaction_end(XactEvent event, void *arg)
+void
+paxos_turn_at_outcome(bool committed)
 {
-	if (event == XACT_EVENT_COMMIT && committing != 0)
+	if (committed && committing != 0)
 	{
 		pg_atomic_write_u64(&turn->base, committing);
 		paxos_doomed_decided();
 	}
-	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT)
-		committing = 0;
+	committing = 0;
 }
 
 void
 paxos_turn_commits(px_slot slot)
 {
-	PAXOS_ONCE(RegisterXactCallback(at_transaction_end, NULL));
 	committing = slot;
 }
 

@@ -61,4 +61,6 @@ extern bool paxos_turn_committed(px_slot slot, ItemPointer tid);
 extern Size paxos_turn_shmem_size(void);
 extern void paxos_turn_shmem_init(void);
 
+extern void paxos_turn_at_outcome(bool committed);
+
 #endif /* PAXOS_REPLICATED_TURN_H */

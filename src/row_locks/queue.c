@@ -42,7 +42,6 @@
 
 #include "acceptor/lock.h"
 #include "base/compat.h"
-#include "base/once.h"
 #include "base/secret_hash.h"
 #include "row_locks/locking_clause.h"
 #include "row_locks/queue.h"
@@ -139,11 +138,10 @@ key_of(Watched *w, TupleTableSlot *row)
 	return paxos_key_of_row(w->keys, row);
 }
 
-static void
-forget_held(XactEvent event, void *arg)
+void
+paxos_row_queue_forget(void)
 {
-	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT || event == XACT_EVENT_PREPARE)
-		n_held = 0;
+	n_held = 0;
 }
 
 /*
@@ -166,7 +164,6 @@ take_lock(uint64 number)
 	ResourceOwner caller = CurrentResourceOwner;
 	Held lock = {.taken_in = GetCurrentSubTransactionId(), .owner = CurTransactionResourceOwner};
 
-	PAXOS_ONCE(RegisterXactCallback(forget_held, NULL));
 	SET_LOCKTAG_ADVISORY(lock.tag, MyDatabaseId, (uint32) (number >> 32), (uint32) number,
 						 PAXOS_LOCK_ROW);
 	CurrentResourceOwner = lock.owner;

@@ -17,4 +17,6 @@ extern void paxos_row_queue_watch_scan(PlanState *scan);
 /* This transaction has done its work, and waits for the log: who is next may go to its rows, and wait there. */
 extern void paxos_row_queue_call_next(void);
 
+extern void paxos_row_queue_forget(void);
+
 #endif /* PAXOS_ROW_LOCKS_QUEUE_H */

@@ -125,25 +125,21 @@ forget_list(bool now)
 	listed = NULL;
 }
 
-static void
-at_transaction_end(XactEvent event, void *arg)
+void
+paxos_row_locks_at_end(void)
 {
 	/* After an error its write set or keyed operation may have been applied nevertheless. */
-	if ((event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT || event == XACT_EVENT_PREPARE) &&
-		(n_held > 0 || pending_id != 0))
+	if (n_held > 0 || pending_id != 0)
 		release_since(0, paxos_turn_last_slot());
 	forget_list(false);
 }
 
-static void
-at_subtransaction_end(SubXactEvent event, SubTransactionId subid, SubTransactionId parent,
-					  void *arg)
+void
+paxos_row_locks_at_rollback(SubTransactionId ended)
 {
 	int mark = n_held;
 
-	if (event != SUBXACT_EVENT_ABORT_SUB)
-		return;
-	while (mark > 0 && held[mark - 1].subid >= subid)
+	while (mark > 0 && held[mark - 1].subid >= ended)
 		list_has_released_rows |= held[--mark].scope == PX_LOCK_IMPLICIT;
 	release_since(mark, 0);
 	forget_list(true);
@@ -160,8 +156,6 @@ make_room(int n)
 		held_room = 64;
 		held = MemoryContextAlloc(TopMemoryContext, sizeof(Held) * held_room);
 		by_key = hash_create("paxos row locks", held_room, &ctl, HASH_ELEM | HASH_BLOBS);
-		RegisterXactCallback(at_transaction_end, NULL);
-		RegisterSubXactCallback(at_subtransaction_end, NULL);
 	}
 	if (n_held + n <= held_room)
 		return;

@@ -207,8 +207,8 @@ note_function(Oid function)
 		begin_evaluating();
 }
 
-static void
-refuse_unreplaced_calls(void)
+void
+paxos_refuse_unreplaced_calls(void)
 {
 	ListCell *lc;
 
@@ -234,16 +234,9 @@ refuse_unreplaced_calls(void)
 static void
 before_proposal(void)
 {
-	refuse_unreplaced_calls();
+	paxos_refuse_unreplaced_calls();
 	unreplaced_in = InvalidLocalTransactionId; /* a decided write set must not fail */
 	paxos_sequence_publish_positions();
-}
-
-static void
-at_transaction_end(XactEvent event, void *arg)
-{
-	if (event == XACT_EVENT_PRE_COMMIT || event == XACT_EVENT_PRE_PREPARE)
-		refuse_unreplaced_calls();
 }
 
 /* ------------------------------------------------------------------
@@ -320,7 +313,7 @@ paxos_sequence_calls_utility(PaxosUtility *u)
 	if (IsA(stmt, CopyStmt) &&
 		paxos_copy_with_sequences((CopyStmt *) stmt, u->query_string, u->query_env, u->qc))
 	{
-		refuse_unreplaced_calls();
+		paxos_refuse_unreplaced_calls();
 		return;
 	}
 	if (has_partition_bound(stmt))
@@ -349,13 +342,12 @@ paxos_sequence_calls_utility(PaxosUtility *u)
 	PG_END_TRY();
 	note_restarts(tables);
 	if (may_draw)
-		refuse_unreplaced_calls();
+		paxos_refuse_unreplaced_calls();
 }
 
 void
 paxos_sequence_install(void)
 {
-	RegisterXactCallback(at_transaction_end, NULL);
 	paxos_writeset_before_proposal = before_proposal;
 	paxos_number_is_drawn_hook = paxos_number_is_drawn;
 	paxos_counter_install();

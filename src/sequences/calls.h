@@ -27,4 +27,6 @@ extern PaxosAccessHandler paxos_sequence_calls_access;
 extern PaxosExecutorHandler paxos_sequence_calls_start;
 extern PaxosUtilityHandler paxos_sequence_calls_utility;
 
+extern void paxos_refuse_unreplaced_calls(void);
+
 #endif /* PAXOS_SEQUENCES_CALLS_H */

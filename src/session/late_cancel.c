@@ -26,7 +26,6 @@
 #include "tcop/pquery.h"
 #include "utils/timeout.h"
 
-#include "base/once.h"
 #include "session/doomed.h"
 #include "session/late_cancel.h"
 
@@ -35,6 +34,7 @@
 static TimeoutId timer = MAX_TIMEOUTS; /* not registered yet */
 static volatile TimestampTz statement_start;
 static volatile bool was_timeout;
+static bool has_resumed = false;
 
 /* The statements of one query string share their start time, but each has its own timeout. */
 static bool
@@ -76,10 +76,10 @@ paxos_cancel_postpone(void)
 }
 
 /* A procedure that commits is still running, in its portal. */
-static void
-drop_expired_timeout(XactEvent event, void *arg)
+void
+paxos_cancel_drop_expired_timeout(void)
 {
-	if (event == XACT_EVENT_COMMIT && QueryCancelPending && ActivePortal == NULL &&
+	if (has_resumed && QueryCancelPending && ActivePortal == NULL &&
 		get_timeout_indicator(STATEMENT_TIMEOUT, true))
 		QueryCancelPending = false;
 }
@@ -87,7 +87,7 @@ drop_expired_timeout(XactEvent event, void *arg)
 void
 paxos_cancel_resume(void)
 {
-	PAXOS_ONCE(RegisterXactCallback(drop_expired_timeout, NULL));
+	has_resumed = true;
 	if (timer == MAX_TIMEOUTS || !get_timeout_active(timer))
 		return;
 	disable_timeout(timer, false);

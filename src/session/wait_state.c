@@ -22,7 +22,6 @@
 
 #include "base/clusters.h"
 #include "base/compat.h"
-#include "base/once.h"
 #include "base/shmem.h"
 #include "session/wait_state.h"
 
@@ -34,6 +33,7 @@ typedef struct Entry
 } Entry;
 
 static Entry *entries = NULL;
+static bool has_waited = false;
 
 /*
  * Who wait for what others change.  They come back as soon as they have dealt with a change, so for a while
@@ -94,16 +94,10 @@ forget(void)
 	pg_atomic_write_u32(&e->kind, PAXOS_WAIT_NONE);
 }
 
-static void
-at_transaction_end(XactEvent event, void *arg)
+void
+paxos_waits_forget(void)
 {
-	forget();
-}
-
-static void
-at_subtransaction_end(SubXactEvent event, SubTransactionId mine, SubTransactionId parent, void *arg)
-{
-	if (event == SUBXACT_EVENT_ABORT_SUB)
+	if (has_waited)
 		forget();
 }
 
@@ -112,8 +106,7 @@ paxos_waits_begin(PaxosWaitKind kind, int64 subject)
 {
 	Entry *e = &entries[PaxosMyProcNumber()];
 
-	PAXOS_ONCE(RegisterXactCallback(at_transaction_end, NULL));
-	PAXOS_ONCE(RegisterSubXactCallback(at_subtransaction_end, NULL));
+	has_waited = true;
 	if (pg_atomic_read_u32(&e->kind) != PAXOS_WAIT_NONE)
 		return false;
 	pg_atomic_write_u64(&e->since, (uint64) GetCurrentTimestamp());

@@ -65,7 +65,6 @@
 #include "acceptor/caller.h"
 #include "base/alarm.h"
 #include "base/error.h"
-#include "base/once.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/sql_function.h"
@@ -121,40 +120,30 @@ typedef struct Part
 } Part;
 
 /* Everything in TopTransactionContext; forgotten when the transaction ends. */
+static bool has_sent = false;
 static Snapshot kept = NULL;
 static List *parts = NIL; /* of Part * */
 static px_slot kept_slot = 0;
 static bool with_definitions = true;
 static bool tables_described = false;
 
-static void
-forget(XactEvent event, void *arg)
+void
+paxos_snapshot_send_before_commit(void)
 {
-	switch (event)
-	{
-		case XACT_EVENT_PRE_COMMIT:
-		case XACT_EVENT_PRE_PREPARE:
-			if (kept != NULL)
-				paxos_snapshot_close();
-			break;
-		case XACT_EVENT_COMMIT:
-		case XACT_EVENT_ABORT:
-		case XACT_EVENT_PREPARE:
-			kept = NULL;
-			parts = NIL;
-			paxos_rows_end(true);
-			paxos_serve_end();
-			paxos_refuses_user_code = false;
-			break;
-		default:
-			break;
-	}
+	if (kept != NULL)
+		paxos_snapshot_close();
 }
 
-static void
-watch_transaction(void)
+void
+paxos_snapshot_send_forget(void)
 {
-	PAXOS_ONCE(RegisterXactCallback(forget, NULL));
+	if (!has_sent)
+		return;
+	kept = NULL;
+	parts = NIL;
+	paxos_rows_end(true);
+	paxos_serve_end();
+	paxos_refuses_user_code = false;
 }
 
 static void
@@ -359,7 +348,7 @@ paxos_sql_snapshot_open(PG_FUNCTION_ARGS)
 	if (get_call_result_type(fcinfo, NULL, &desc) != TYPEFUNC_COMPOSITE)
 		elog(ERROR, "return type must be a row type");
 
-	watch_transaction();
+	has_sent = true;
 	parts = NIL;
 	paxos_refuses_user_code = true;
 	with_definitions = true;
@@ -420,7 +409,7 @@ paxos_snapshot_open_tables(List *relids, bool definitions)
 {
 	ListCell *lc;
 
-	watch_transaction();
+	has_sent = true;
 	paxos_read_as_it_is = true;
 	with_definitions = definitions;
 	kept = RegisterSnapshotOnOwner(GetLatestSnapshot(), TopTransactionResourceOwner);

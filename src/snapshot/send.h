@@ -14,4 +14,7 @@
 extern void paxos_snapshot_open_tables(List *relids, bool definitions);
 extern void paxos_snapshot_close(void);
 
+extern void paxos_snapshot_send_before_commit(void);
+extern void paxos_snapshot_send_forget(void);
+
 #endif /* PAXOS_SNAPSHOT_SEND_H */

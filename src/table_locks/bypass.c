@@ -381,10 +381,10 @@ wake_proposer_if_waiting(void)
 		paxos_wake_proposer();
 }
 
-static void
-stop_learner_timer(XactEvent event, void *arg)
+void
+paxos_bypass_stop_timer(void)
 {
-	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT)
+	if (learner_timer != MAX_TIMEOUTS)
 		disable_timeout(learner_timer, false);
 }
 
@@ -416,10 +416,7 @@ paxos_bypass_request(void)
 	if (!paxos_bypass_in_use())
 		return;
 	if (learner_timer == MAX_TIMEOUTS)
-	{
 		learner_timer = RegisterTimeout(USER_TIMEOUT, wake_proposer_if_waiting);
-		RegisterXactCallback(stop_learner_timer, NULL);
-	}
 	if (!get_timeout_active(learner_timer))
 		start_timer(learner_timer, LEARNER_TICK_MS);
 }

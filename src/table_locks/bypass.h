@@ -88,4 +88,6 @@ extern void paxos_bypass_install(void);
 extern Size paxos_bypass_shmem_size(void);
 extern void paxos_bypass_shmem_init(void);
 
+extern void paxos_bypass_stop_timer(void);
+
 #endif /* PAXOS_TABLE_LOCKS_BYPASS_H */

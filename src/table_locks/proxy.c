@@ -75,10 +75,10 @@ set_busy(bool busy)
 	set_option("log_min_messages", busy ? NULL : "panic");
 }
 
-static void
-forget_locks_at_abort(XactEvent event, void *arg)
+void
+paxos_proxy_at_abort(void)
 {
-	if (event != XACT_EVENT_ABORT)
+	if (origin == 0)
 		return;
 	list_free_deep(locks);
 	locks = NIL;
@@ -105,10 +105,7 @@ begin_call(FunctionCallInfo fcinfo)
 							errmsg("arguments must not be null")));
 	}
 	if (origin == 0)
-	{
-		RegisterXactCallback(forget_locks_at_abort, NULL);
 		before_shmem_exit(release_locks_at_exit, (Datum) 0);
-	}
 	origin = sender;
 
 	/* A strong lock assigns a transaction ID, but there is nothing to make durable. */

@@ -24,4 +24,6 @@ typedef enum PaxosLockAnswer
 	PAXOS_LOCK_DEADLOCK = 5
 } PaxosLockAnswer;
 
+extern void paxos_proxy_at_abort(void);
+
 #endif /* PAXOS_TABLE_LOCKS_PROXY_H */

@@ -450,7 +450,7 @@ paxos_link_release(uint64 first, bool catch_up)
 void
 paxos_link_end_transaction(void)
 {
-	for (int i = 0; i < PX_MAX_MEMBERS; i++)
+	for (int i = 0; have_members && i < PX_MAX_MEMBERS; i++)
 		links[i].left_out = false;
 	have_members = false;
 }

@@ -100,8 +100,8 @@ paxos_holds_locks_everywhere(void)
  */
 
 /* PostgreSQL releases the locks on this node. */
-static void
-release_from(SubTransactionId subtransaction)
+void
+paxos_table_locks_release(SubTransactionId subtransaction)
 {
 	uint64 first = 0;
 	bool used = false;
@@ -121,13 +121,6 @@ release_from(SubTransactionId subtransaction)
 }
 
 static void
-at_subtransaction_end(SubXactEvent event, SubTransactionId id, SubTransactionId parent, void *arg)
-{
-	if (event == SUBXACT_EVENT_ABORT_SUB)
-		release_from(id);
-}
-
-static void
 hold_in_session(Oid relid, bool hold)
 {
 	LOCKTAG tags[2];
@@ -143,14 +136,14 @@ hold_in_session(Oid relid, bool hold)
 	}
 }
 
-/* Transaction callbacks are too early: the session would wait for its proxies during its turn. */
-static void
-at_resource_release(ResourceReleasePhase phase, bool commit, bool top_level, void *arg)
+/* No earlier, or the session would wait for its proxies during its turn. */
+void
+paxos_table_locks_after_locks(bool committed)
 {
-	if (phase != RESOURCE_RELEASE_AFTER_LOCKS || !top_level || (commit && OidIsValid(kept_table)))
+	if (committed && OidIsValid(kept_table))
 		return;
 	kept_table = InvalidOid; /* an abort releases session-level locks, too */
-	release_from(TopSubTransactionId);
+	paxos_table_locks_release(TopSubTransactionId);
 	paxos_link_end_transaction();
 }
 
@@ -273,16 +266,9 @@ acquire(TableLock *lock, bool *came_first)
 static TableLock *
 remember(const TableLock *wanted)
 {
-	static bool registered = false;
 	MemoryContext old = MemoryContextSwitchTo(TopMemoryContext);
 	TableLock *lock = palloc(sizeof(TableLock));
 
-	if (!registered)
-	{
-		RegisterSubXactCallback(at_subtransaction_end, NULL);
-		RegisterResourceReleaseCallback(at_resource_release, NULL);
-		registered = true;
-	}
 	*lock = *wanted;
 	lock->first_request = last_request + 1;
 	lock->subtransaction = GetCurrentSubTransactionId();

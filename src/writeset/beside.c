@@ -26,7 +26,6 @@
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 
-#include "base/once.h"
 #include "base/utility.h"
 #include "tables/table.h"
 #include "writeset/beside.h"
@@ -41,11 +40,10 @@ paxos_beside_changed(void)
 	n_changes++;
 }
 
-static void
-at_transaction_end(XactEvent event, void *arg)
+void
+paxos_beside_forget(void)
 {
-	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT || event == XACT_EVENT_PREPARE)
-		sequences = NIL; /* the memory goes with the transaction */
+	sequences = NIL; /* the memory goes with the transaction */
 }
 
 /* Does it say IF EXISTS or IF NOT EXISTS? */
@@ -158,7 +156,6 @@ note_sequence(RangeVar *rv)
 
 	if (!OidIsValid(relid) || paxos_is_temporary_relation(relid))
 		return;
-	PAXOS_ONCE(RegisterXactCallback(at_transaction_end, NULL));
 	old = MemoryContextSwitchTo(TopTransactionContext);
 	sequences = list_append_unique_oid(sequences, relid);
 	MemoryContextSwitchTo(old);

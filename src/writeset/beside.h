@@ -17,4 +17,6 @@ extern void paxos_beside_changed(void);
  * that it has made? */
 extern void paxos_beside_commit(void);
 
+extern void paxos_beside_forget(void);
+
 #endif /* PAXOS_WRITESET_BESIDE_H */

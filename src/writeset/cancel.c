@@ -118,8 +118,8 @@ at_error(void *arg)
 static ErrorContextCallback lowest = {.callback = at_error};
 
 /* From here on errors outside of our hooks are looked at, until one empties the stack of callbacks. */
-static void
-watch_errors(void)
+void
+paxos_cancel_watch_errors(void)
 {
 	if (has_client && error_context_stack == NULL)
 		error_context_stack = &lowest;
@@ -129,28 +129,13 @@ void
 paxos_cancel_note_client(void)
 {
 	has_client = true;
-	watch_errors();
-}
-
-static void
-at_transaction_end(XactEvent event, void *arg)
-{
-	if (event == XACT_EVENT_ABORT)
-		watch_errors();
-}
-
-/* ROLLBACK TO begins a subtransaction anew, when its portal has ended. */
-static void
-at_subtransaction(SubXactEvent event, SubTransactionId mine, SubTransactionId parent, void *arg)
-{
-	if (event == SUBXACT_EVENT_ABORT_SUB || event == SUBXACT_EVENT_START_SUB)
-		watch_errors();
+	paxos_cancel_watch_errors();
 }
 
 static void
 at_invalidation(Datum arg, int cacheid, uint32 hash)
 {
-	watch_errors();
+	paxos_cancel_watch_errors();
 }
 
 /* In PG_CATCH. */
@@ -174,7 +159,7 @@ paxos_cancel_run(PaxosExecutorCall *e)
 {
 	MemoryContext caller = CurrentMemoryContext;
 
-	watch_errors();
+	paxos_cancel_watch_errors();
 	paxos_writeset_check();
 
 	/* What workers read is noted by nobody.  A query that may be executed again has none; the version decides which field says so. */
@@ -200,7 +185,7 @@ paxos_cancel_utility(PaxosUtility *u)
 {
 	MemoryContext caller = CurrentMemoryContext;
 
-	watch_errors();
+	paxos_cancel_watch_errors();
 	if (!IsA(u->pstmt->utilityStmt, TransactionStmt))
 		paxos_writeset_check();
 	PAXOS_NESTED(depth, paxos_utility_pass(u), say_why(caller));
@@ -209,7 +194,5 @@ paxos_cancel_utility(PaxosUtility *u)
 void
 paxos_cancel_install(void)
 {
-	RegisterXactCallback(at_transaction_end, NULL);
-	RegisterSubXactCallback(at_subtransaction, NULL);
 	CacheRegisterSyscacheCallback(PAXOS_WAKING_CACHE, at_invalidation, (Datum) 0);
 }

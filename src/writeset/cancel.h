@@ -15,4 +15,6 @@ extern PaxosExecutorHandler paxos_cancel_finish;
 extern PaxosUtilityHandler paxos_cancel_utility;
 extern void paxos_cancel_note_client(void);
 
+extern void paxos_cancel_watch_errors(void);
+
 #endif /* PAXOS_WRITESET_CANCEL_H */

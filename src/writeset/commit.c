@@ -146,19 +146,13 @@ make_durable(void)
 }
 
 /* The transaction has released its locks, and the client knows nothing yet. */
-static void
-at_release(ResourceReleasePhase phase, bool committed, bool top_level, void *arg)
+void
+paxos_commit_after_locks(bool committed)
 {
-	if (!ended || !top_level || phase != RESOURCE_RELEASE_AFTER_LOCKS)
+	if (!ended)
 		return;
 	ended = false;
 	paxos_queue_end_turn();
 	if (committed && changes_own)
 		make_durable();
-}
-
-void
-paxos_commit_install(void)
-{
-	RegisterResourceReleaseCallback(at_release, NULL);
 }

@@ -34,6 +34,6 @@ extern bool paxos_commit_hangs(void);
 /* Its transaction is committed, or aborted, and has its locks still. */
 extern void paxos_commit_end(bool committed);
 
-extern void paxos_commit_install(void);
+extern void paxos_commit_after_locks(bool committed);
 
 #endif /* PAXOS_WRITESET_COMMIT_H */

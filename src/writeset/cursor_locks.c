@@ -17,7 +17,6 @@
 #include "utils/resowner.h"
 
 #include "base/compat.h"
-#include "base/once.h"
 #include "writeset/cursor_locks.h"
 
 typedef struct Writer
@@ -41,10 +40,10 @@ current_writer(void)
 	return NULL;
 }
 
-static void
-at_release(ResourceReleasePhase phase, bool committed, bool top_level, void *arg)
+void
+paxos_cursor_locks_at_release(void)
 {
-	Writer *writer = phase == RESOURCE_RELEASE_LOCKS ? current_writer() : NULL;
+	Writer *writer = current_writer();
 
 	if (writer == NULL)
 		return;
@@ -60,7 +59,6 @@ paxos_cursor_locks_note(void)
 
 	if (CurrentResourceOwner == CurTransactionResourceOwner || current_writer() != NULL)
 		return;
-	PAXOS_ONCE(RegisterResourceReleaseCallback(at_release, NULL));
 	caller = MemoryContextSwitchTo(TopMemoryContext);
 	writer = palloc(sizeof(Writer));
 	*writer = (Writer){CurrentResourceOwner, GetCurrentSubTransactionId()};

@@ -16,4 +16,6 @@ extern void paxos_cursor_locks_take(Oid relid, LOCKMODE mode);
 /* This subtransaction is being aborted, and has not released its locks yet. */
 extern void paxos_cursor_locks_keep(SubTransactionId aborted);
 
+extern void paxos_cursor_locks_at_release(void);
+
 #endif /* PAXOS_WRITESET_CURSOR_LOCKS_H */

@@ -74,11 +74,10 @@ is_between_statements(void)
 	return by_client;
 }
 
-static void
-at_release(ResourceReleasePhase phase, bool committed, bool top_level, void *arg)
+void
+paxos_idle_after_rollback(void)
 {
-	if (!committed && !top_level && phase == RESOURCE_RELEASE_AFTER_LOCKS)
-		gave_back_at = paxos_now_us();
+	gave_back_at = paxos_now_us();
 }
 
 /*
@@ -174,5 +173,4 @@ void
 paxos_idle_install(void)
 {
 	CacheRegisterSyscacheCallback(PAXOS_WAKING_CACHE, at_invalidation, (Datum) 0);
-	RegisterResourceReleaseCallback(at_release, NULL);
 }

@@ -16,4 +16,6 @@ extern bool paxos_idle_explains_error(void);
 extern void paxos_idle_install(void);
 extern PaxosUtilityHandler paxos_idle_utility;
 
+extern void paxos_idle_after_rollback(void);
+
 #endif /* PAXOS_WRITESET_IDLE_H */

@@ -1368,8 +1368,8 @@ propose_at_commit(void)
 }
 
 /* If the set is certified already, writeset/repeat.c has done all this. */
-static void
-before_commit(void)
+void
+paxos_writeset_before_commit(void)
 {
 	bool has_actions = paxos_on_commit_possible();
 
@@ -1383,55 +1383,41 @@ before_commit(void)
 		paxos_on_commit_done();
 }
 
-static void
-at_transaction_end(XactEvent event, void *arg)
+void
+paxos_writeset_before_prepare(void)
 {
-	switch (event)
-	{
-		case XACT_EVENT_PRE_COMMIT:
-			before_commit();
-			break;
-		case XACT_EVENT_COMMIT:
-			give_up_parts(); /* of definitions that are no more */
-			paxos_commit_end(true);
-			forget();
-			break;
-		case XACT_EVENT_ABORT:
-			paxos_hand_over(false);
-			give_up_parts();
-			paxos_commit_end(false);
-			forget();
-			break;
-		case XACT_EVENT_PREPARE:
-			forget();
-			break;
-		case XACT_EVENT_PRE_PREPARE:
-			paxos_fence_take();
-			if (paxos_capture_current() != NULL)
-				ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-								errmsg("cannot PREPARE a transaction that has used "
-									   "consensus tables")));
-			break;
-		default:
-			break;
-	}
+	paxos_fence_take();
+	if (paxos_capture_current() != NULL)
+		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("cannot PREPARE a transaction that has used consensus tables")));
 }
 
-static void
-at_subtransaction_end(SubXactEvent event, SubTransactionId my_subid, SubTransactionId parent_subid,
-					  void *arg)
+void
+paxos_writeset_at_outcome(bool committed)
 {
-	if (event != SUBXACT_EVENT_ABORT_SUB)
-		return;
+	if (!committed)
+		paxos_hand_over(false);
+	give_up_parts(); /* after a commit, of definitions that are no more */
+	paxos_commit_end(committed);
+	forget();
+}
+
+void
+paxos_writeset_at_prepare(void)
+{
+	forget();
+}
+
+void
+paxos_writeset_at_rollback(SubTransactionId ended)
+{
 	paxos_hand_over(true);
-	paxos_cursor_locks_keep(my_subid);
-	paxos_capture_cut_off(my_subid);
+	paxos_cursor_locks_keep(ended);
+	paxos_capture_cut_off(ended);
 }
 
 void
 paxos_writeset_install_hooks(void)
 {
 	paxos_row_change_hook = paxos_capture_row_change;
-	RegisterXactCallback(at_transaction_end, NULL);
-	RegisterSubXactCallback(at_subtransaction_end, NULL);
 }

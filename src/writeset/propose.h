@@ -43,4 +43,10 @@ extern bool paxos_writeset_send_held(const PaxosWriteSet *body);
 /* Sends a part that only a step will read, as paxos_part_send_ahead() does.  Returns the number of the set. */
 extern uint64 paxos_writeset_send_part(const PaxosWriteSet *body);
 
+extern void paxos_writeset_before_commit(void);
+extern void paxos_writeset_before_prepare(void);
+extern void paxos_writeset_at_outcome(bool committed);
+extern void paxos_writeset_at_prepare(void);
+extern void paxos_writeset_at_rollback(SubTransactionId ended);
+
 #endif /* PAXOS_WRITESET_PROPOSE_H */

@@ -699,18 +699,10 @@ paxos_repeat_finish(PaxosExecutorCall *e)
 	e->query->estate->es_finished = true;
 }
 
-static void
-at_transaction_end(XactEvent event, void *arg)
+void
+paxos_repeat_at_abort(void)
 {
-	if (event != XACT_EVENT_ABORT)
-		return;
 	replaced = NULL;
 	paxos_attempting = paxos_retry_awaits_set = false;
 	paxos_answer_end();
-}
-
-void
-paxos_repeat_install(void)
-{
-	RegisterXactCallback(at_transaction_end, NULL);
 }

@@ -19,11 +19,12 @@ extern bool paxos_retry_awaits_set;
 /* Counts the session's commands that take a slot and change no rows.  They are no reason for another attempt. */
 extern uint64 paxos_rowless_commands;
 
-extern void paxos_repeat_install(void);
 extern PaxosExecutorHandler paxos_repeat_run;
 extern PaxosExecutorHandler paxos_repeat_finish;
 
 /* ExecutorStart() without the permission hooks: they have seen the statement, and an auditor should log it once. */
 extern void (*paxos_repeat_start)(QueryDesc *query);
+
+extern void paxos_repeat_at_abort(void);
 
 #endif /* PAXOS_WRITESET_REPEAT_H */

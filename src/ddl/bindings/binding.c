@@ -64,7 +64,6 @@
 #include "base/catalog_scan.h"
 #include "base/compat.h"
 #include "base/error.h"
-#include "base/once.h"
 #include "base/own_objects.h"
 #include "base/stand_aside.h"
 #include "base/text_digest.h"
@@ -290,21 +289,13 @@ paxos_binding_check_partners(const ObjectAddress *object, const char *owner)
 	}
 }
 
-static void
-forget(XactEvent event, void *arg)
+void
+paxos_bindings_forget(void)
 {
-	if (event != XACT_EVENT_COMMIT && event != XACT_EVENT_ABORT)
-		return;
 	noted = NIL;
 	defined = NULL;
 	expected_casts = NULL;
 	member_owners = NIL;
-}
-
-static void
-watch_transaction(void)
-{
-	PAXOS_ONCE(RegisterXactCallback(forget, NULL));
 }
 
 /* ---- casts ---- */
@@ -360,7 +351,6 @@ casts_of(const PaxosDdlOp *op)
 void
 paxos_binding_expect_casts(const char *casts)
 {
-	watch_transaction();
 	expected_casts = casts != NULL ? MemoryContextStrdup(TopTransactionContext, casts) : NULL;
 }
 
@@ -500,7 +490,6 @@ paxos_binding_note(Oid class_id, Oid object_id, int sub_id)
 	MemoryContext caller;
 	ObjectAddress *object;
 
-	watch_transaction();
 	caller = MemoryContextSwitchTo(TopTransactionContext);
 	object = palloc(sizeof(ObjectAddress));
 	ObjectAddressSubSet(*object, class_id, object_id, sub_id);
@@ -515,7 +504,6 @@ paxos_binding_note_defined(Oid class_id, Oid object_id)
 				   .entrysize = sizeof(ObjectAddress),
 				   .hcxt = TopTransactionContext};
 
-	watch_transaction();
 	if (defined == NULL)
 		defined =
 			hash_create("paxos defined objects", 64, &ctl, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);

@@ -40,7 +40,6 @@
 
 #include "base/compat.h"
 #include "base/error.h"
-#include "base/once.h"
 #include "ddl/apply/statement.h"
 #include "ddl/bindings/binding.h"
 #include "ddl/bindings/impostor.h"
@@ -432,8 +431,8 @@ concurrent_change(void)
 	return has_changed_cast() ? pstrdup("a local cast") : NULL;
 }
 
-static void
-release(void)
+void
+paxos_impostors_release(void)
 {
 	if (at_start != NULL)
 		UnregisterSnapshotFromOwner(at_start, TopTransactionResourceOwner);
@@ -441,13 +440,6 @@ release(void)
 	command = NULL;
 	names = NIL;
 	of_command = NULL;
-}
-
-static void
-at_transaction_end(XactEvent event, void *arg)
-{
-	if (event == XACT_EVENT_PRE_COMMIT || event == XACT_EVENT_ABORT)
-		release();
 }
 
 /* A commit becomes visible before it sends its invalidations, so the caches can be older than a new snapshot. */
@@ -465,8 +457,7 @@ flush_caches(void)
 void
 paxos_impostors_begin(const PaxosDdlOp *op)
 {
-	PAXOS_ONCE(RegisterXactCallback(at_transaction_end, NULL));
-	release();
+	paxos_impostors_release();
 	at_start = RegisterSnapshotOnOwner(GetLatestSnapshot(), TopTransactionResourceOwner);
 	command = op;
 	AcceptInvalidationMessages();
@@ -531,7 +522,7 @@ paxos_impostors_check_users(void)
 	{
 		if (!has_changed_user(lfirst_oid(lc)))
 			continue;
-		release();
+		paxos_impostors_release();
 		paxos_err_forget();
 		ereport(
 			ERROR,
@@ -547,7 +538,7 @@ paxos_impostors_end(void)
 {
 	char *change = at_start != NULL ? concurrent_change() : NULL;
 
-	release();
+	paxos_impostors_release();
 	if (change != NULL)
 	{
 		paxos_err_forget();

@@ -44,7 +44,6 @@
 #include "base/catalog_scan.h"
 #include "base/command_text.h"
 #include "base/error.h"
-#include "base/once.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
@@ -660,11 +659,10 @@ last_change(const PaxosChange *change)
 	return paxos_last_change_of(objects);
 }
 
-static void
-forget_changes(XactEvent event, void *arg)
+void
+paxos_loadable_forget(void)
 {
-	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT || event == XACT_EVENT_PREPARE)
-		changes = NIL;
+	changes = NIL;
 }
 
 static void
@@ -678,7 +676,6 @@ remember(const PaxosChange *change)
 
 	AcceptInvalidationMessages();
 	last = last_change(change);
-	PAXOS_ONCE(RegisterXactCallback(forget_changes, NULL));
 	caller = MemoryContextSwitchTo(TopTransactionContext);
 	copy = palloc(sizeof(PaxosChange));
 	*copy = (PaxosChange){.object = change->object,

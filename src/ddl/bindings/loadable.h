@@ -55,4 +55,6 @@ extern bool paxos_loadable_still(void);
 /* Does the text of a local object mean other functions, operators or casts than the object calls, here or on the origin? */
 extern bool paxos_loadable_is_outdated(const ObjectAddress *object);
 
+extern void paxos_loadable_forget(void);
+
 #endif /* PAXOS_DDL_BINDINGS_LOADABLE_H */

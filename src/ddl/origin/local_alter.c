@@ -358,10 +358,10 @@ paxos_local_alter_run(PaxosUtility *u, void (*run)(PaxosUtility *u))
 	PG_END_TRY();
 }
 
-static void
-at_transaction_end(XactEvent event, void *arg)
+void
+paxos_local_alter_before_commit(void)
 {
-	if (event == XACT_EVENT_PRE_COMMIT && running != NULL && !proc_exit_inprogress)
+	if (running != NULL && !proc_exit_inprogress)
 		check(running);
 }
 
@@ -369,5 +369,4 @@ void
 paxos_local_alter_install(void)
 {
 	paxos_register_relcache_callback(note_invalidation);
-	RegisterXactCallback(at_transaction_end, NULL);
 }

@@ -12,4 +12,6 @@ extern void paxos_local_alter_run(PaxosUtility *u, void (*run)(PaxosUtility *u))
 
 extern void paxos_local_alter_install(void);
 
+extern void paxos_local_alter_before_commit(void);
+
 #endif /* PAXOS_DDL_ORIGIN_LOCAL_ALTER_H */

@@ -386,11 +386,9 @@ paxos_ddl_note_issued(void)
 }
 
 void
-paxos_ddl_at_transaction_end(XactEvent event)
+paxos_ddl_at_outcome(bool is_committed)
 {
-	if (!issued || (event != XACT_EVENT_COMMIT && event != XACT_EVENT_ABORT))
-		return;
-	committed = committed || event == XACT_EVENT_COMMIT;
+	committed = committed || (issued && is_committed);
 	issued = false;
 }
 

@@ -25,7 +25,7 @@ extern void paxos_ddl_confirm(px_slot applied);
 
 /* This session is executing replicated DDL. */
 extern void paxos_ddl_note_issued(void);
-extern void paxos_ddl_at_transaction_end(XactEvent event);
+extern void paxos_ddl_at_outcome(bool is_committed);
 
 /* Before the client is told that it may go on: wait for the members if DDL has been committed. */
 extern void paxos_ddl_propagate(void);
