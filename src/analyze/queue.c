@@ -89,17 +89,19 @@ enqueue(char *const *names, int n_strings)
 }
 
 void
-paxos_analyze_enqueue(const PaxosAnalyzeOp *op, px_node origin)
+paxos_analyze_execute(const PaxosCommandCall *call, PaxosCommandResult *result)
 {
+	const PaxosAnalyzeOp *op = &call->command->u.analyze;
 	int first = 0;
 
-	for (int i = 1; origin != paxos_shared->node_id && i <= op->n_tables; i++)
+	for (int i = 1; call->origin != paxos_shared->node_id && i <= op->n_tables; i++)
 	{
 		if (i < op->n_tables && op->names[(Size) 2 * i][0] == '\0')
 			continue;
 		enqueue(op->names + (Size) 2 * first, i - first - 1);
 		first = i;
 	}
+	*result = (PaxosCommandResult){.applied = true};
 }
 
 /* These two return how many tasks they have taken from the head of the queue. */

@@ -7,7 +7,7 @@
 
 #include "postmaster/bgworker.h"
 
-#include "command/command.h"
+#include "apply/command.h"
 
 /* What a worker finds in bgw_extra.  A job without tables is to restore the records in the file. */
 typedef struct PaxosAnalyzeJob
@@ -19,8 +19,8 @@ typedef struct PaxosAnalyzeJob
 /* That file.  For each record it has the relation's OID, the record's strings, and an empty one.  All end with a null byte. */
 extern char *paxos_analyze_file(void);
 
-/* Applies the command. */
-extern void paxos_analyze_enqueue(const PaxosAnalyzeOp *op, px_node origin);
+/* Queues the command's tables. */
+extern void paxos_analyze_execute(const PaxosCommandCall *call, PaxosCommandResult *result);
 
 /* Between transactions.  Returns true if tables are still waiting for a worker. */
 extern bool paxos_analyze_start_worker(void);

@@ -3,8 +3,7 @@
  *	  Carries out one command of a slot: whether its id was seen before, what it does, and whether an
  *	  error is its result (protocol.md § 6).
  *
- * Not its business: what a command does to rows and catalogs (keyed/keyed_row.c,
- * ddl/apply/definition.c, apply/verify.c); write sets (apply/execute_set.c).
+ * Not its business: what a kind of command does to rows and catalogs (hooks/commands.c).
  *
  * A command runs as it is or, where its errors can be its result, in a subtransaction
  * of its own: definitions and verifications always, keyed operations only when their slot
@@ -36,7 +35,6 @@
 #include "utils/resowner.h"
 #include "utils/snapmgr.h"
 
-#include "analyze/queue.h"
 #include "apply/command.h"
 #include "apply/command_tables.h"
 #include "apply/digest.h"
@@ -48,23 +46,15 @@
 #include "apply/store.h"
 #include "apply/verify.h"
 #include "base/error.h"
-#include "base/shmem.h"
 #include "base/version.h"
 #include "command/command.h"
 #include "command/result.h"
 #include "core/px_table.h"
-#include "ddl/apply/definition.h"
-#include "ddl/apply/foreign_key.h"
-#include "ddl/bindings/impostor.h"
 #include "feed/record.h"
-#include "indexes/pending_apply.h"
-#include "keyed/expression.h"
-#include "keyed/keyed_row.h"
 #include "leases/lock_queue.h"
 #include "replicated/request.h"
 #include "replicated/window.h"
 #include "session/doomed.h"
-#include "session/missed_ddl.h"
 #include "table_locks/held.h"
 #include "values/position.h"
 
@@ -108,7 +98,7 @@ paxos_execute_error_is_result(const ErrorData *edata)
 		return true;
 	if (paxos_kind_is_keyed(paxos_execution.inside) && paxos_error_of_values(edata))
 		return true;
-	if (paxos_kind_is_keyed(paxos_execution.inside) && paxos_evaluating &&
+	if (paxos_kind_is_keyed(paxos_execution.inside) && paxos_execution.evaluating &&
 		edata->sqlerrcode == ERRCODE_INTERNAL_ERROR)
 		return true;
 	switch (ERRCODE_TO_CATEGORY(edata->sqlerrcode))
@@ -182,87 +172,32 @@ note_changes(const PaxosCommand *command, px_slot slot)
 }
 
 static void
-note_missed(const PaxosMissedOp *op, px_slot slot)
+execute(const PaxosCommandCall *call, PaxosCommandResult *result)
 {
-	for (int i = 0; i < op->n_members; i++)
-	{
-		const PaxosMissingMember *member = &op->members[i];
+	const PaxosCommand *command = call->command;
 
-		if (!member->announced)
-			paxos_window_mark_missed(slot, member->node);
-		if (member->node == paxos_shared->node_id)
-			paxos_missed_record(Min(op->slot, slot - 1), member->announced);
-	}
-}
-
-static void
-execute(PaxosCommand *command, px_slot slot, uint32 index, px_node origin, px_bytes bytes,
-		bool want_previous, PaxosCommandResult *result)
-{
 	paxos_err_forget();
 	paxos_doomed_changing(NULL, 0);
 	paxos_execution.inside = command->kind;
 	paxos_execution.version = command->version;
-	paxos_change_begin(paxos_execution_position(slot, paxos_execution.at_operation),
+	paxos_change_begin(paxos_execution_position(call->slot, paxos_execution.at_operation),
 					   paxos_execution.working->log_time_us);
 	paxos_touched_require_order(command);
-	switch (command->kind)
+	if (command->kind == PAXOS_COMMAND_DDL)
 	{
-		case PAXOS_COMMAND_KEYED:
-		case PAXOS_COMMAND_LIST:
-		case PAXOS_COMMAND_TXN:
-			paxos_execution_open();
-			paxos_execution.apply->version = command->version;
-			paxos_execution.apply->position =
-				command->version >= PAXOS_VERSION_POSITION
-					? (uint64) paxos_execution_position(slot, paxos_execution.at_operation)
-					: 0;
-			if (command->kind == PAXOS_COMMAND_KEYED)
-				paxos_apply_keyed(paxos_execution.apply, &command->u.keyed, want_previous, result);
-			else if (command->kind == PAXOS_COMMAND_TXN)
-				paxos_apply_txn(paxos_execution.apply, &command->u.txn, want_previous, result);
-			else
-				paxos_apply_list(paxos_execution.apply, &command->u.list, want_previous, result);
-			break;
-		case PAXOS_COMMAND_DDL:
-			memset(result, 0, sizeof(*result));
-			{
-				int n;
-				const uint64 *keys = keys_of_ddl(command, true, &n);
+		int n;
+		const uint64 *keys = keys_of_ddl(command, true, &n);
 
-				paxos_doomed_changing(keys, n);
-			}
-			paxos_fkey_require_parents_unaltered(&command->u.ddl);
-			paxos_ddl_apply(&command->u.ddl, slot, index, paxos_execution.working, origin);
-			paxos_change_defines(&command->u.ddl);
-			result->applied = true;
-			paxos_execution.outcome->new_definitions |= command->u.ddl.kind != PAXOS_DDL_RAISE;
-			break;
-		case PAXOS_COMMAND_VERIFY:
-			paxos_verify_apply(&command->u.verify, slot, result);
-			break;
-		case PAXOS_COMMAND_ANALYZE:
-			paxos_analyze_enqueue(&command->u.analyze, origin);
-			*result = (PaxosCommandResult){.applied = true};
-			break;
-		case PAXOS_COMMAND_MISSED:
-			note_missed(&command->u.missed, slot);
-			*result = (PaxosCommandResult){.applied = true};
-			break;
-		case PAXOS_COMMAND_SET:
-			paxos_execute_set(&command->u.set, command->version, slot, origin, result);
-			break;
-		case PAXOS_COMMAND_PART:
-			paxos_execute_part(&command->u.part, origin, bytes, result);
-			break;
+		paxos_doomed_changing(keys, n);
 	}
+	paxos_command_handlers[command->kind].execute(call, result);
 	paxos_execution.inside = 0;
 }
 
 static void
-execute_in_subtransaction(PaxosCommand *command, px_slot slot, uint32 index, px_node origin,
-						  px_bytes bytes, bool want_previous, PaxosCommandResult *result)
+execute_in_subtransaction(const PaxosCommandCall *call, PaxosCommandResult *result)
 {
+	const PaxosCommand *command = call->command;
 	MemoryContext old = CurrentMemoryContext;
 	ResourceOwner owner = CurrentResourceOwner;
 
@@ -272,12 +207,11 @@ execute_in_subtransaction(PaxosCommand *command, px_slot slot, uint32 index, px_
 	 */
 	paxos_execution_close();
 
-	paxos_pending_begin_command();
 	BeginInternalSubTransaction(NULL);
 	MemoryContextSwitchTo(old);
 	PG_TRY();
 	{
-		execute(command, slot, index, origin, bytes, want_previous, result);
+		execute(call, result);
 		paxos_execution_close();
 		ReleaseCurrentSubTransaction();
 		MemoryContextSwitchTo(old);
@@ -301,15 +235,8 @@ execute_in_subtransaction(PaxosCommand *command, px_slot slot, uint32 index, px_
 
 		if (!paxos_execute_error_is_result(edata))
 			ReThrowError(edata);
-		if (command->kind == PAXOS_COMMAND_DDL && paxos_pending_came_meanwhile(&command->u.ddl))
-		{
-			paxos_err_forget();
-			ereport(ERROR,
-					(errcode(ERRCODE_OBJECT_IN_USE),
-					 errmsg("an index was created on this node while the command was applied")));
-		}
-		paxos_impostors_check_users();
-		paxos_impostors_end();
+		if (paxos_command_handlers[command->kind].check_failure != NULL)
+			paxos_command_handlers[command->kind].check_failure(call);
 		result_of_error(edata,
 						command->kind == PAXOS_COMMAND_KEYED  ? command->u.keyed.table_id
 						: command->kind == PAXOS_COMMAND_LIST ? command->u.list.ops[0].table_id
@@ -385,6 +312,9 @@ paxos_execute_command(px_bytes bytes, px_slot slot, uint32 index, px_node origin
 								 &result))
 	{
 		/* an id seen again needs the row before as well: the result is kept */
+		PaxosCommandCall call = {&command, bytes,  slot,
+								 index,    origin, wanted || command.has_request_id};
+
 		if (command.kind == PAXOS_COMMAND_SET && !paxos_execution.set_alone)
 		{
 			memset(&result, 0, sizeof(result));
@@ -416,11 +346,9 @@ paxos_execute_command(px_bytes bytes, px_slot slot, uint32 index, px_node origin
 			held = true;
 		}
 		else if (!is_set(command.kind) && (careful || !paxos_kind_is_keyed(command.kind)))
-			execute_in_subtransaction(&command, slot, index, origin, bytes,
-									  wanted || command.has_request_id, &result);
+			execute_in_subtransaction(&call, &result);
 		else
-			execute(&command, slot, index, origin, bytes, wanted || command.has_request_id,
-					&result);
+			execute(&call, &result);
 		if (!result.failed)
 			paxos_touched_note(&command, &result);
 		/* it stands in the command's memory, which goes with the command */

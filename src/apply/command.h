@@ -5,7 +5,32 @@
 #ifndef PAXOS_APPLY_COMMAND_H
 #define PAXOS_APPLY_COMMAND_H
 
+#include "command/command.h"
+#include "command/result.h"
 #include "core/px_value.h"
+
+/* A command at its place in the log. */
+typedef struct PaxosCommandCall
+{
+	PaxosCommand *command;
+	px_bytes bytes; /* from which it was decoded */
+	px_slot slot;
+	uint32 index;
+	px_node origin;
+	bool want_previous; /* the result is to have the row as it was before */
+} PaxosCommandCall;
+
+typedef struct PaxosCommandHandler
+{
+	/* Fills in the result, or throws an error. */
+	void (*execute)(const PaxosCommandCall *call, PaxosCommandResult *result);
+
+	/* Optional.  An error is about to become the result: throws another if this node alone may have caused it. */
+	void (*check_failure)(const PaxosCommandCall *call);
+} PaxosCommandHandler;
+
+/* Each PaxosCommandKind has a row (hooks/commands.c). */
+extern const PaxosCommandHandler paxos_command_handlers[];
 
 /*
  * One command of an origin batch that is executed.  Its result, encoded and in memory that outlives

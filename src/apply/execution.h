@@ -28,6 +28,9 @@ typedef struct PaxosExecution
 	bool set_alone;                     /* a write set may stand where the command stands */
 	PaxosCommandKind inside; /* the kind that is carried out, or was thrown out of; or 0 */
 	int version;             /* of its format */
+
+	/* One of its expressions: an internal error is then that of a built-in function about its values, on every node. */
+	bool evaluating;
 } PaxosExecution;
 
 extern PaxosExecution paxos_execution;

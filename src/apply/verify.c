@@ -161,8 +161,9 @@ note_reader(uint64 key, px_slot slot)
 }
 
 void
-paxos_verify_apply(const PaxosVerifyOp *op, px_slot slot, PaxosCommandResult *result)
+paxos_verify_execute(const PaxosCommandCall *call, PaxosCommandResult *result)
 {
+	const PaxosVerifyOp *op = &call->command->u.verify;
 	PaxosVerifyReport report;
 	Oid relid;
 
@@ -183,7 +184,7 @@ paxos_verify_apply(const PaxosVerifyOp *op, px_slot slot, PaxosCommandResult *re
 	}
 	if (op->step == PAXOS_VERIFY_SNAPSHOT)
 	{
-		note_reader(op->key, slot);
+		note_reader(op->key, call->slot);
 		result->applied = true;
 		return;
 	}

@@ -8,8 +8,7 @@
 #include "storage/lock.h"
 #include "utils/snapshot.h"
 
-#include "command/command.h"
-#include "command/result.h"
+#include "apply/command.h"
 
 /* The lock that a reader holds from before the command is sent until it has its snapshot. */
 #define PaxosSetVerifyLockTag(tag, key) \
@@ -19,7 +18,7 @@
 extern PaxosVerifyReport paxos_verify_read(Oid relid, Snapshot snapshot);
 
 /* In the learner, at the slot. */
-extern void paxos_verify_apply(const PaxosVerifyOp *op, px_slot slot, PaxosCommandResult *result);
+extern void paxos_verify_execute(const PaxosCommandCall *call, PaxosCommandResult *result);
 
 /* In the learner, after each commit: lets the readers that wait for this slot take their snapshots. */
 extern void paxos_verify_offer_snapshot(px_slot applied);

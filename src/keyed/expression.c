@@ -27,6 +27,7 @@
 #include "utils/memutils.h"
 #include "utils/rel.h"
 
+#include "apply/execution.h"
 #include "keyed/cost_limit.h"
 #include "keyed/expression.h"
 #include "values/expression_read.h"
@@ -56,8 +57,6 @@ typedef struct Kept
 	PaxosExpression *expression;
 } Kept;
 
-bool paxos_evaluating = false;
-
 static MemoryContext kept_cxt = NULL;
 static Kept kept[MOST_KEPT];
 static int n_kept = 0;
@@ -66,7 +65,7 @@ static int n_made = 0; /* in kept_cxt, with those that failed or could not be ke
 void
 paxos_expressions_begin(void)
 {
-	paxos_evaluating = false;
+	paxos_execution.evaluating = false;
 	if (kept_cxt == NULL)
 		kept_cxt =
 			AllocSetContextCreate(TopMemoryContext, "paxos expressions", ALLOCSET_DEFAULT_SIZES);
@@ -195,8 +194,8 @@ paxos_evaluate(PaxosApply *apply, PaxosApplyTable *t, PaxosExpression *e, bool *
 	check_input_size(t, e);
 	econtext->ecxt_scantuple = t->found;
 	econtext->ecxt_innertuple = t->proposed; /* PAXOS_EXPR_PROPOSED */
-	paxos_evaluating = true;
+	paxos_execution.evaluating = true;
 	value = ExecEvalExpr(e->state, econtext, isnull);
-	paxos_evaluating = false;
+	paxos_execution.evaluating = false;
 	return value;
 }

@@ -8,13 +8,6 @@
 #include "apply/open_table.h"
 #include "command/command.h"
 
-/*
- * An expression of the command is being evaluated: an internal error (XX000) is
- * then one of built-in functions about the values they are given (a text of more
- * than 1 GB, say), the same on every node.
- */
-extern bool paxos_evaluating;
-
 typedef struct PaxosExpression PaxosExpression;
 
 /* Before each operation: the expressions of the one before may go. */

@@ -43,6 +43,7 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "apply/execution.h"
 #include "apply/limits.h"
 #include "apply/open_table.h"
 #include "apply/row.h"
@@ -469,9 +470,9 @@ apply_holds(PaxosApply *apply, const PaxosKeyedOp *op, PaxosCommandResult *resul
 	paxos_cost_count_rows(paxos_places_read - before + UNSEEN_PLACES);
 }
 
-void
-paxos_apply_keyed(PaxosApply *apply, const PaxosKeyedOp *op, bool want_previous,
-				  PaxosCommandResult *result)
+static void
+apply_keyed(PaxosApply *apply, const PaxosKeyedOp *op, bool want_previous,
+			PaxosCommandResult *result)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	PaxosApplyTable *t;
@@ -681,7 +682,7 @@ apply_in_order(PaxosApply *apply, const PaxosKeyedList *list, int before, bool w
 		/* what follows may change the row again */
 		if (i > 0)
 			CommandCounterIncrement();
-		paxos_apply_keyed(apply, &list->ops[i], want_previous, &one);
+		apply_keyed(apply, &list->ops[i], want_previous, &one);
 		if (apply->position != 0)
 			apply->position++;
 		if (one.failed)
@@ -705,9 +706,10 @@ apply_in_order(PaxosApply *apply, const PaxosKeyedList *list, int before, bool w
 	}
 }
 
-void
-paxos_apply_list(PaxosApply *apply, const PaxosKeyedList *list, bool want_previous,
-				 PaxosCommandResult *result)
+/* The operations of a list, each on what those before it left.  An error of any is the whole list's. */
+static void
+apply_list(PaxosApply *apply, const PaxosKeyedList *list, bool want_previous,
+		   PaxosCommandResult *result)
 {
 	memset(result, 0, sizeof(*result));
 	result->table_id = list->ops[0].table_id;
@@ -726,9 +728,8 @@ paxos_apply_list(PaxosApply *apply, const PaxosKeyedList *list, bool want_previo
  * only the list that does not run names it: an answer that depended on the guards would
  * hide from the caller that half of what it sent means nothing any more.
  */
-void
-paxos_apply_txn(PaxosApply *apply, const PaxosTxn *txn, bool want_previous,
-				PaxosCommandResult *result)
+static void
+apply_txn(PaxosApply *apply, const PaxosTxn *txn, bool want_previous, PaxosCommandResult *result)
 {
 	const PaxosKeyedList *list;
 	bool held = true;
@@ -746,7 +747,7 @@ paxos_apply_txn(PaxosApply *apply, const PaxosTxn *txn, bool want_previous,
 	{
 		PaxosCommandResult one;
 
-		paxos_apply_keyed(apply, &txn->guards.ops[i], false, &one);
+		apply_keyed(apply, &txn->guards.ops[i], false, &one);
 		held = one.applied;
 		if (one.failed)
 		{
@@ -764,4 +765,25 @@ paxos_apply_txn(PaxosApply *apply, const PaxosTxn *txn, bool want_previous,
 	for (int i = 0; i < list->n; i++)
 		result->parts[i].table_id = list->ops[i].table_id;
 	result->applied = held;
+}
+
+void
+paxos_keyed_execute(const PaxosCommandCall *call, PaxosCommandResult *result)
+{
+	const PaxosCommand *command = call->command;
+	PaxosApply *apply;
+
+	paxos_execution_open();
+	apply = paxos_execution.apply;
+	apply->version = command->version;
+	apply->position =
+		command->version >= PAXOS_VERSION_POSITION
+			? (uint64) paxos_execution_position(call->slot, paxos_execution.at_operation)
+			: 0;
+	if (command->kind == PAXOS_COMMAND_KEYED)
+		apply_keyed(apply, &command->u.keyed, call->want_previous, result);
+	else if (command->kind == PAXOS_COMMAND_TXN)
+		apply_txn(apply, &command->u.txn, call->want_previous, result);
+	else
+		apply_list(apply, &command->u.list, call->want_previous, result);
 }

@@ -5,20 +5,9 @@
 #ifndef PAXOS_KEYED_KEYED_ROW_H
 #define PAXOS_KEYED_KEYED_ROW_H
 
-#include "apply/open_table.h"
-#include "command/command.h"
-#include "command/result.h"
+#include "apply/command.h"
 
-extern void paxos_apply_keyed(PaxosApply *apply, const PaxosKeyedOp *op, bool want_previous,
-							  PaxosCommandResult *result);
-
-/* The operations of a list, each on what those before it left.  An error of any is
- * the whole list's. */
-extern void paxos_apply_list(PaxosApply *apply, const PaxosKeyedList *list, bool want_previous,
-							 PaxosCommandResult *result);
-
-/* Guards, and the operations of one of two lists; 'applied' says whether they held. */
-extern void paxos_apply_txn(PaxosApply *apply, const PaxosTxn *txn, bool want_previous,
-							PaxosCommandResult *result);
+/* One operation, a list, or guards with two lists.  For the last, 'applied' says whether the guards held. */
+extern void paxos_keyed_execute(const PaxosCommandCall *call, PaxosCommandResult *result);
 
 #endif /* PAXOS_KEYED_KEYED_ROW_H */

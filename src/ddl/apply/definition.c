@@ -44,6 +44,7 @@
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 
+#include "apply/execution.h"
 #include "apply/write_set.h"
 #include "base/address_list.h"
 #include "base/compat.h"
@@ -76,6 +77,7 @@
 #include "ddl/deparse/table.h"
 #include "extensions/dependency.h"
 #include "feed/apply.h"
+#include "feed/record.h"
 #include "gate/apply.h"
 #include "indexes/pending_apply.h"
 #include "replicated/database.h"
@@ -926,4 +928,30 @@ paxos_ddl_apply(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxos
 		drops_unlisted_table = false;
 	}
 	PG_END_TRY();
+}
+
+void
+paxos_ddl_execute(const PaxosCommandCall *call, PaxosCommandResult *result)
+{
+	const PaxosDdlOp *op = &call->command->u.ddl;
+
+	paxos_pending_begin_command();
+	paxos_fkey_require_parents_unaltered(op);
+	paxos_ddl_apply(op, call->slot, call->index, paxos_execution.working, call->origin);
+	paxos_change_defines(op);
+	*result = (PaxosCommandResult){.applied = true};
+	paxos_execution.outcome->new_definitions |= op->kind != PAXOS_DDL_RAISE;
+}
+
+void
+paxos_ddl_check_failure(const PaxosCommandCall *call)
+{
+	if (paxos_pending_came_meanwhile(&call->command->u.ddl))
+	{
+		paxos_err_forget();
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_IN_USE),
+						errmsg("an index was created on this node while the command was applied")));
+	}
+	paxos_impostors_check_users();
+	paxos_impostors_end();
 }

@@ -6,7 +6,7 @@
 #ifndef PAXOS_DDL_APPLY_DEFINITION_H
 #define PAXOS_DDL_APPLY_DEFINITION_H
 
-#include "command/command.h"
+#include "apply/command.h"
 #include "replicated/watermark.h"
 
 /*
@@ -16,7 +16,11 @@
 extern void paxos_ddl_apply(const PaxosDdlOp *op, px_slot at_slot, uint32 index,
 							const PaxosReplicated *r, px_node origin);
 
-/* Meanwhile, the role of that command; otherwise NULL. */
+/* For hooks/commands.c: that command when it is no step of a write set. */
+extern void paxos_ddl_execute(const PaxosCommandCall *call, PaxosCommandResult *result);
+extern void paxos_ddl_check_failure(const PaxosCommandCall *call);
+
+/* While it is applied, the role of that command; otherwise NULL. */
 extern const char *paxos_ddl_current_role(void);
 
 /* PostgreSQL is about to drop this object.  If a command does so to a consensus table, its number is forgotten. */
