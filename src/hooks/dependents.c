@@ -69,6 +69,7 @@
 #include "session/yield.h"
 #include "tables/cascade.h"
 #include "gate/function_objects.h"
+#include "tables/foreign_key.h"
 #include "tables/matview.h"
 #include "tables/object.h"
 #include "ddl/catalog/object_use.h"

@@ -7,17 +7,20 @@
 #include "postgres.h"
 
 #include "access/htup_details.h"
+#include "catalog/dependency.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
+#include "catalog/pg_trigger.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
-#include "ddl/catalog/object_use.h"
+#include "tables/cascade.h"
 #include "tables/constraint.h"
 #include "tables/foreign_key.h"
 #include "tables/inheritance.h"
+#include "tables/object.h"
 
 /* ------------------------------------------------------------------
  * Where a statement is issued
@@ -129,6 +132,51 @@ bool
 paxos_fkey_any(Oid relid)
 {
 	return paxos_fkey_at(relid, true) != NIL || paxos_fkey_at(relid, false) != NIL;
+}
+
+bool
+paxos_is_from_of_trigger(const FormData_pg_depend *d)
+{
+	return d->classid == TriggerRelationId && d->refclassid == RelationRelationId &&
+		   d->deptype == DEPENDENCY_AUTO &&
+		   d->refobjid != paxos_object_relation(&(ObjectAddress){d->classid, d->objid, 0});
+}
+
+List *
+paxos_links_by_triggers(Oid table, bool to_it)
+{
+	List *links = NIL;
+	ListCell *lu;
+	ListCell *lc;
+
+	foreach (lu, paxos_dependencies_on(&(ObjectAddress){RelationRelationId, table, 0}))
+	{
+		const FormData_pg_depend *use = lfirst(lu);
+		ObjectAddress user = {use->classid, use->objid, 0};
+
+		foreach (lc, user.classId == TriggerRelationId ? paxos_dependencies_of(&user) : NIL)
+		{
+			if (paxos_is_from_of_trigger(lfirst(lc)) &&
+				(((Form_pg_depend) lfirst(lc))->refobjid == table) == to_it)
+				links = lappend(links, lfirst(lc));
+		}
+	}
+	return links;
+}
+
+List *
+paxos_tables_with_triggers_from(Oid table)
+{
+	List *tables = NIL;
+	ListCell *lc;
+
+	foreach (lc, paxos_links_by_triggers(table, true))
+	{
+		ObjectAddress trigger = {TriggerRelationId, ((Form_pg_depend) lfirst(lc))->objid, 0};
+
+		tables = list_append_unique_oid(tables, paxos_object_relation(&trigger));
+	}
+	return list_delete_oid(tables, InvalidOid);
 }
 
 static List *

@@ -5,6 +5,7 @@
 #ifndef PAXOS_TABLES_FOREIGN_KEY_H
 #define PAXOS_TABLES_FOREIGN_KEY_H
 
+#include "catalog/pg_depend.h"
 #include "nodes/parsenodes.h"
 #include "nodes/pg_list.h"
 #include "utils/relcache.h"
@@ -47,5 +48,14 @@ extern Bitmapset *paxos_referable_columns(Relation index);
  */
 #define PAXOS_INDEX_NOTE "CONSTRAINT /* index %s */"
 extern char *paxos_fkey_index_note(Oid index);
+
+/* A constraint trigger is dropped with the table in its FROM clause, but is no part of that. */
+extern bool paxos_is_from_of_trigger(const FormData_pg_depend *d);
+
+/* The dependencies of triggers on the tables in their FROM clauses that lead to this table, or else from it. */
+extern List *paxos_links_by_triggers(Oid table, bool to_it);
+
+/* The other tables that lose a constraint trigger when this one is dropped, because it is in the FROM clause. */
+extern List *paxos_tables_with_triggers_from(Oid table);
 
 #endif /* PAXOS_TABLES_FOREIGN_KEY_H */

@@ -56,6 +56,7 @@
 #include "ddl/catalog/row_type.h"
 #include "tables/cascade.h"
 #include "tables/extension_member.h"
+#include "tables/foreign_key.h"
 #include "tables/object.h"
 #include "tables/owned_sequences.h"
 #include "tables/restriction.h"
@@ -100,51 +101,6 @@ bool
 paxos_is_member(Oid class_id)
 {
 	return OidIsValid(holder_of_members(class_id));
-}
-
-bool
-paxos_is_from_of_trigger(const FormData_pg_depend *d)
-{
-	return d->classid == TriggerRelationId && d->refclassid == RelationRelationId &&
-		   d->deptype == DEPENDENCY_AUTO &&
-		   d->refobjid != paxos_object_relation(&(ObjectAddress){d->classid, d->objid, 0});
-}
-
-/* The dependencies of triggers on the tables in their FROM clauses that lead to this table, or else from it. */
-static List *
-links_by_triggers(Oid table, bool to_it)
-{
-	List *links = NIL;
-	ListCell *lu;
-	ListCell *lc;
-
-	foreach (lu, paxos_object_uses(list_make1(&((ObjectAddress){RelationRelationId, table, 0}))))
-	{
-		const ObjectAddress *user = &((PaxosUse *) lfirst(lu))->user;
-
-		foreach (lc, user->classId == TriggerRelationId ? paxos_dependencies_of(user) : NIL)
-		{
-			if (paxos_is_from_of_trigger(lfirst(lc)) &&
-				(((Form_pg_depend) lfirst(lc))->refobjid == table) == to_it)
-				links = lappend(links, lfirst(lc));
-		}
-	}
-	return links;
-}
-
-List *
-paxos_tables_with_triggers_from(Oid table)
-{
-	List *tables = NIL;
-	ListCell *lc;
-
-	foreach (lc, links_by_triggers(table, true))
-	{
-		ObjectAddress trigger = {TriggerRelationId, ((Form_pg_depend) lfirst(lc))->objid, 0};
-
-		tables = list_append_unique_oid(tables, paxos_object_relation(&trigger));
-	}
-	return list_delete_oid(tables, InvalidOid);
 }
 
 /* A constraint of a table or domain, a default, a trigger, a rule, a policy, a member: whose? */
@@ -883,7 +839,7 @@ paxos_object_check_leave(Oid table, bool decided, int version)
 {
 	List *uses = uses_by_others(table, add_address(NIL, RelationRelationId, table), version);
 
-	if (links_by_triggers(table, false) != NIL)
+	if (paxos_links_by_triggers(table, false) != NIL)
 		ereport(ERROR, (errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
 						errmsg("table \"%s\" cannot become a local table because one of its "
 							   "triggers refers to a consensus table",

@@ -33,12 +33,6 @@ extern List *paxos_object_relatives(const ObjectAddress *object);
 /* The OIDs of an operator's commutator and negator, unless that is the operator itself.  NIL for other objects. */
 extern List *paxos_operator_partners(const ObjectAddress *object);
 
-/* A constraint trigger is dropped with the table in its FROM clause, but is no part of that. */
-extern bool paxos_is_from_of_trigger(const FormData_pg_depend *d);
-
-/* The other tables that lose a constraint trigger when this one is dropped, because it is in the FROM clause. */
-extern List *paxos_tables_with_triggers_from(Oid table);
-
 /* The numbers of the consensus tables that hold values of this type, in order. */
 extern List *paxos_object_tables(const ObjectAddress *type);
 
