@@ -16,7 +16,6 @@
 #include "utils/guc.h"
 
 #include "acceptor/journal.h"
-#include "acceptor/vote.h"
 #include "admin/cluster_key.h"
 #include "base/clusters.h"
 #include "base/database_settings.h"
@@ -49,7 +48,6 @@
 #include "parallel_apply/origin.h"
 #include "parallel_apply/state.h"
 #include "proposer/leader_priority.h"
-#include "proposer/member_version.h"
 #include "reads/read_consistency.h"
 #include "replicated/closed.h"
 #include "replicated/history.h"
@@ -546,15 +544,8 @@ _PG_init(void)
 	paxos_advisory_install();
 	paxos_cancel_install();
 	paxos_idle_install();
-	paxos_bypass_install();
-	paxos_jobs_install();
 	paxos_snapshot_log_install();
-	paxos_decoding_install();
-	paxos_lock_manager_install();
-	paxos_vote_install();
-	paxos_member_versions_install();
 	paxos_deadlock_install();
-	paxos_wait_exchange_install();
 	paxos_stalled_client_install();
 
 	paxos_guard_install();

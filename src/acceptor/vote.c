@@ -50,8 +50,8 @@ paxos_vote_send(const px_accept *m, const px_accepted *reply)
 		(void) paxos_mailbox_send(to[i], PAXOS_MAIL_VOTES, &message, sizeof(message));
 }
 
-static void
-receive(px_node from, const char *data, uint32 len)
+void
+paxos_vote_receive(px_node from, const char *data, uint32 len)
 {
 	pg_uuid_t cluster = paxos_own_cluster_id();
 	VoteMessage message;
@@ -64,10 +64,4 @@ receive(px_node from, const char *data, uint32 len)
 		return;
 	vote = (px_vote){from, pg_ntoh64(message.ballot), pg_ntoh64(message.accepted)};
 	paxos_acceptor_hear_vote(&vote);
-}
-
-void
-paxos_vote_install(void)
-{
-	paxos_mailbox_on(PAXOS_MAIL_VOTES, receive);
 }

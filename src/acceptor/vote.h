@@ -10,7 +10,7 @@
 /* Sends this acceptor's vote to the members that the Accept names.  'reply' is its durable answer. */
 extern void paxos_vote_send(const px_accept *m, const px_accepted *reply);
 
-/* To be called when the library is loaded. */
-extern void paxos_vote_install(void);
+/* For hooks/mail.c. */
+extern void paxos_vote_receive(px_node from, const char *data, uint32 len);
 
 #endif /* PAXOS_ACCEPTOR_VOTE_H */

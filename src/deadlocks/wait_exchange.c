@@ -365,8 +365,8 @@ store_part(px_node from, char type, const char *part, uint32 len)
 		remove_node(&answers->missing, from);
 }
 
-static void
-on_message(px_node from, const char *data, uint32 len)
+void
+paxos_wait_exchange_receive(px_node from, const char *data, uint32 len)
 {
 	uint64 round;
 
@@ -390,8 +390,8 @@ on_message(px_node from, const char *data, uint32 len)
 		advance();
 }
 
-static void
-on_loss(px_node node)
+void
+paxos_wait_exchange_mail_lost(px_node node)
 {
 	LWLockAcquire(exchange_lock, LW_EXCLUSIVE);
 	if (find_node(&exchange->awaited, node) >= 0)
@@ -399,11 +399,4 @@ on_loss(px_node node)
 	remove_node(&exchange->awaited, node);
 	LWLockRelease(exchange_lock);
 	advance();
-}
-
-void
-paxos_wait_exchange_install(void)
-{
-	paxos_mailbox_on(PAXOS_MAIL_DEADLOCKS, on_message);
-	paxos_mailbox_on_loss(PAXOS_MAIL_DEADLOCKS, on_loss);
 }

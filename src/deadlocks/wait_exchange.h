@@ -23,7 +23,10 @@ extern PaxosWaitReport paxos_wait_exchange_result(void);
 extern bool paxos_wait_exchange_asked(void);
 extern void paxos_wait_exchange_answer(void);
 
-extern void paxos_wait_exchange_install(void);
+/* For hooks/mail.c. */
+extern void paxos_wait_exchange_receive(px_node from, const char *data, uint32 len);
+extern void paxos_wait_exchange_mail_lost(px_node node);
+
 extern Size paxos_wait_exchange_shmem_size(void);
 extern void paxos_wait_exchange_shmem_init(void);
 

@@ -255,8 +255,6 @@ paxos_client_message_at_commit(void)
 void
 paxos_client_message_install(void)
 {
-	paxos_ddl_propagate_install();
-
 	/* A statement can have been under way when its database was closed. */
 	paxos_no_member_hook = paxos_admission_before_statement;
 }

@@ -146,14 +146,8 @@ paxos_decoding_report(px_node member)
 	(void) paxos_mailbox_send(member, PAXOS_MAIL_DECODING, "", 0);
 }
 
-static void
-receive(px_node from, const char *data, uint32 len)
+void
+paxos_decoding_receive(px_node from, const char *data, uint32 len)
 {
 	pg_atomic_write_u32(answer, YES);
-}
-
-void
-paxos_decoding_install(void)
-{
-	paxos_mailbox_on(PAXOS_MAIL_DECODING, receive);
 }

@@ -22,7 +22,9 @@ extern void paxos_decoding_save(void);
 /* Tells that member that this node's wal_level is logical. */
 extern void paxos_decoding_report(px_node member);
 
-extern void paxos_decoding_install(void);
+/* For hooks/mail.c. */
+extern void paxos_decoding_receive(px_node from, const char *data, uint32 len);
+
 extern Size paxos_decoding_shmem_size(void);
 extern void paxos_decoding_shmem_init(void);
 

@@ -230,8 +230,8 @@ store_report(px_node from, const Message *message)
 		SetLatch(PaxosProcLatch((int) session));
 }
 
-static void
-receive(px_node from, const char *data, uint32 len)
+void
+paxos_jobs_receive(px_node from, const char *data, uint32 len)
 {
 	Message message;
 
@@ -242,10 +242,4 @@ receive(px_node from, const char *data, uint32 len)
 		answer_request(from, &message);
 	else
 		store_report(from, &message);
-}
-
-void
-paxos_jobs_install(void)
-{
-	paxos_mailbox_on(PAXOS_MAIL_PARALLEL_APPLY, receive);
 }

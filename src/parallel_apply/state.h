@@ -53,7 +53,9 @@ extern void paxos_job_request(px_node node, const PaxosAnnouncement *announced);
 /* Its last report on the set of this session's last request; false if there is none. */
 extern bool paxos_job_report(px_node node, px_job_report *report);
 
-extern void paxos_jobs_install(void);
+/* For hooks/mail.c. */
+extern void paxos_jobs_receive(px_node from, const char *data, uint32 len);
+
 extern Size paxos_jobs_shmem_size(void);
 extern void paxos_jobs_shmem_init(void);
 

@@ -66,8 +66,8 @@ paxos_member_versions_ask(const PaxosLife *life)
 	}
 }
 
-static void
-receive(px_node from, const char *data, uint32 len)
+void
+paxos_member_versions_receive(px_node from, const char *data, uint32 len)
 {
 	pg_uuid_t cluster = paxos_own_cluster_id();
 	VersionMessage message;
@@ -88,10 +88,4 @@ receive(px_node from, const char *data, uint32 len)
 		message.is_answer = pg_hton16(1);
 		(void) paxos_mailbox_reply(from, PAXOS_MAIL_VERSIONS, &message, sizeof(message));
 	}
-}
-
-void
-paxos_member_versions_install(void)
-{
-	paxos_mailbox_on(PAXOS_MAIL_VERSIONS, receive);
 }

@@ -10,6 +10,7 @@
 /* Called in each pass of the proposer, before it sends the mailbox's messages. */
 extern void paxos_member_versions_ask(const PaxosLife *life);
 
-extern void paxos_member_versions_install(void);
+/* For hooks/mail.c. */
+extern void paxos_member_versions_receive(px_node from, const char *data, uint32 len);
 
 #endif /* PAXOS_PROPOSER_MEMBER_VERSION_H */

@@ -222,8 +222,8 @@ paxos_lock_manager_list_unmarked(PaxosKeyFile *list, uint64 key, uint8 modes)
 
 /* ---- other nodes, and time ---- */
 
-static void
-receive(px_node from, const char *data, uint32 len)
+void
+paxos_lock_manager_receive(px_node from, const char *data, uint32 len)
 {
 	px_lock_message message;
 	px_locks *l;
@@ -240,8 +240,8 @@ receive(px_node from, const char *data, uint32 len)
 		ask_for_tick();
 }
 
-static void
-lost(px_node node)
+void
+paxos_lock_manager_mail_lost(px_node node)
 {
 	px_locks *l = enter();
 
@@ -283,13 +283,6 @@ paxos_lock_manager_prefers(px_ballot ballot, px_node node)
 	prefers = shared->node != 0 && px_locks_prefers(core(), ballot, node);
 	LWLockRelease(manager_lock);
 	return prefers;
-}
-
-void
-paxos_lock_manager_install(void)
-{
-	paxos_mailbox_on(PAXOS_MAIL_ROW_LOCKS, receive);
-	paxos_mailbox_on_loss(PAXOS_MAIL_ROW_LOCKS, lost);
 }
 
 /* ---- monitoring ---- */

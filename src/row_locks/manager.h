@@ -44,7 +44,10 @@ extern bool paxos_lock_manager_prefers(px_ballot ballot, px_node node);
 /* The node that grants locks, or 0. */
 extern px_node paxos_lock_manager_node(void);
 
-extern void paxos_lock_manager_install(void);
+/* For hooks/mail.c. */
+extern void paxos_lock_manager_receive(px_node from, const char *data, uint32 len);
+extern void paxos_lock_manager_mail_lost(px_node node);
+
 extern Size paxos_lock_manager_shmem_size(void);
 extern void paxos_lock_manager_shmem_init(void);
 

@@ -47,7 +47,6 @@
 #include "sequences/calls.h"
 #include "sequences/catalog.h"
 #include "sequences/copy_defaults.h"
-#include "sequences/counter.h"
 #include "sequences/drawn.h"
 #include "sequences/last_value.h"
 #include "sequences/mode.h"
@@ -350,5 +349,4 @@ paxos_sequence_install(void)
 {
 	paxos_writeset_before_proposal = before_proposal;
 	paxos_number_is_drawn_hook = paxos_number_is_drawn;
-	paxos_counter_install();
 }

@@ -226,8 +226,8 @@ receive_answer(px_node from, const uint64 *words)
 		SetLatch(PaxosProcLatch(words[WORD_BACKEND]));
 }
 
-static void
-receive(px_node from, const char *data, uint32 len)
+void
+paxos_counter_receive(px_node from, const char *data, uint32 len)
 {
 	uint64 words[MESSAGE_WORDS];
 
@@ -242,8 +242,8 @@ receive(px_node from, const char *data, uint32 len)
 }
 
 /* Waiters look at this by themselves, every RESEND_US. */
-static void
-note_loss(px_node node)
+void
+paxos_counter_mail_lost(px_node node)
 {
 	for (int i = 0; i < MaxBackends; i++)
 	{
@@ -253,13 +253,6 @@ note_loss(px_node node)
 		waiter->lost |= waiter->holder == node;
 		SpinLockRelease(&waiter->mutex);
 	}
-}
-
-void
-paxos_counter_install(void)
-{
-	paxos_mailbox_on(PAXOS_MAIL_SEQUENCES, receive);
-	paxos_mailbox_on_loss(PAXOS_MAIL_SEQUENCES, note_loss);
 }
 
 /* ------------------------------------------------------------------

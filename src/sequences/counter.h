@@ -19,7 +19,10 @@ extern px_counter_answer paxos_counter_ask(px_node holder, const px_counter_requ
 /* Sleeps, and can be canceled. */
 extern void paxos_counter_sleep(px_usec duration_us);
 
-extern void paxos_counter_install(void);
+/* For hooks/mail.c. */
+extern void paxos_counter_receive(px_node from, const char *data, uint32 len);
+extern void paxos_counter_mail_lost(px_node node);
+
 extern Size paxos_counter_shmem_size(void);
 extern void paxos_counter_shmem_init(void);
 

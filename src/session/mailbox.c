@@ -39,9 +39,6 @@ typedef struct Mailbox
 static Mailbox *mailbox = NULL;
 static LWLock *mailbox_lock = NULL;
 
-static PaxosMailHandler handlers[PAXOS_MAIL_KINDS];
-static PaxosMailLossHandler loss_handlers[PAXOS_MAIL_KINDS];
-
 /* The call whose messages are being handled. */
 static px_node caller = 0;
 static StringInfo caller_replies = NULL;
@@ -63,18 +60,6 @@ paxos_mailbox_shmem_init(void)
 		return;
 	mailbox->used = 0;
 	mailbox->overflowed = false;
-}
-
-void
-paxos_mailbox_on(PaxosMailKind kind, PaxosMailHandler handler)
-{
-	handlers[kind] = handler;
-}
-
-void
-paxos_mailbox_on_loss(PaxosMailKind kind, PaxosMailLossHandler handler)
-{
-	loss_handlers[kind] = handler;
 }
 
 static Header
@@ -142,8 +127,8 @@ run_handlers(px_node from, const char *at, const char *end)
 		len = pg_ntoh16(header.len);
 		if (len > end - at)
 			return;
-		if (kind < PAXOS_MAIL_KINDS && handlers[kind] != NULL)
-			handlers[kind](from, at, len);
+		if (kind < PAXOS_MAIL_KINDS)
+			paxos_mail_handlers[kind].receive(from, at, len);
 		at += len;
 	}
 }
@@ -197,7 +182,7 @@ paxos_mailbox_lost(px_node node)
 {
 	for (int kind = 0; kind < PAXOS_MAIL_KINDS; kind++)
 	{
-		if (loss_handlers[kind] != NULL)
-			loss_handlers[kind](node);
+		if (paxos_mail_handlers[kind].lost != NULL)
+			paxos_mail_handlers[kind].lost(node);
 	}
 }

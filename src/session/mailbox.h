@@ -26,18 +26,20 @@ typedef enum PaxosMailKind
 
 #define PAXOS_MAIL_MAX_BYTES (32 * 1024)
 
-/*
- * A handler runs in the backend that serves the sender's connection or, for a reply, in the proposer.  It may
- * use shared memory only, must not wait, and must ignore a malformed message.  'data' is not aligned.
- */
-typedef void (*PaxosMailHandler)(px_node from, const char *data, uint32 len);
+typedef struct PaxosMailHandler
+{
+	/*
+	 * Runs in the backend that serves the sender's connection or, for a reply, in the proposer.  It may
+	 * use shared memory only, must not wait, and must ignore a malformed message.  'data' is not aligned.
+	 */
+	void (*receive)(px_node from, const char *data, uint32 len);
 
-/* Runs in the proposer when messages to that node, or its replies, may have been lost. */
-typedef void (*PaxosMailLossHandler)(px_node node);
+	/* Optional.  Runs in the proposer when messages to that node, or its replies, may have been lost. */
+	void (*lost)(px_node node);
+} PaxosMailHandler;
 
-/* To be called when the library is loaded. */
-extern void paxos_mailbox_on(PaxosMailKind kind, PaxosMailHandler handler);
-extern void paxos_mailbox_on_loss(PaxosMailKind kind, PaxosMailLossHandler handler);
+/* Each kind has a row (hooks/mail.c). */
+extern const PaxosMailHandler paxos_mail_handlers[PAXOS_MAIL_KINDS];
 
 /*
  * Queues a message for another member.  Messages to one node arrive in order, or the loss handlers are

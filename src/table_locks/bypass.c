@@ -304,8 +304,8 @@ paxos_bypass_withdraw(px_node node, int proxy_pid, uint64 request)
 	(void) paxos_mailbox_send(node, PAXOS_MAIL_TABLE_LOCKS, &message, sizeof(message));
 }
 
-static void
-receive_withdrawal(px_node from, const char *data, uint32 len)
+void
+paxos_bypass_receive(px_node from, const char *data, uint32 len)
 {
 	Withdrawal message;
 
@@ -578,10 +578,4 @@ paxos_bypass_serve(px_usec now)
 		requeue_for_upgrade(&bypass->entries[i], proc);
 		terminate_if_abandoned(&bypass->entries[i], now);
 	}
-}
-
-void
-paxos_bypass_install(void)
-{
-	paxos_mailbox_on(PAXOS_MAIL_TABLE_LOCKS, receive_withdrawal);
 }

@@ -84,7 +84,9 @@ extern LOCKMASK paxos_bypass_blocking(const PGPROC *learner, LOCKMODE wanted, co
 /* Call on every turn of the loop.  Never waits. */
 extern void paxos_bypass_serve(px_usec now);
 
-extern void paxos_bypass_install(void);
+/* For hooks/mail.c. */
+extern void paxos_bypass_receive(px_node from, const char *data, uint32 len);
+
 extern Size paxos_bypass_shmem_size(void);
 extern void paxos_bypass_shmem_init(void);
 

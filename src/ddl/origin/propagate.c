@@ -207,8 +207,8 @@ note_answer(px_node from, px_slot applied, px_slot announced, bool stale)
 		SetLatch(waiter);
 }
 
-static void
-receive(px_node from, const char *data, uint32 len)
+void
+paxos_ddl_propagate_receive(px_node from, const char *data, uint32 len)
 {
 	if (len != MESSAGE_BYTES && len != LONG_MESSAGE_BYTES)
 		return;
@@ -221,8 +221,8 @@ receive(px_node from, const char *data, uint32 len)
 }
 
 /* No answer will come, so the member's silence means nothing. */
-static void
-forget_question(px_node node)
+void
+paxos_ddl_propagate_mail_lost(px_node node)
 {
 	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
 	progress_of(node)->asked_at = 0;
@@ -410,11 +410,4 @@ paxos_ddl_propagate(void)
 	if (unconfirmed != NIL && paxos_version_in_use() >= PAXOS_VERSION_1_4)
 		record_missed(slot, unconfirmed);
 	list_free(unconfirmed);
-}
-
-void
-paxos_ddl_propagate_install(void)
-{
-	paxos_mailbox_on(PAXOS_MAIL_DDL, receive);
-	paxos_mailbox_on_loss(PAXOS_MAIL_DDL, forget_question);
 }

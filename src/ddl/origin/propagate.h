@@ -30,6 +30,8 @@ extern void paxos_ddl_at_outcome(bool is_committed);
 /* Before the client is told that it may go on: wait for the members if DDL has been committed. */
 extern void paxos_ddl_propagate(void);
 
-extern void paxos_ddl_propagate_install(void);
+/* For hooks/mail.c. */
+extern void paxos_ddl_propagate_receive(px_node from, const char *data, uint32 len);
+extern void paxos_ddl_propagate_mail_lost(px_node node);
 
 #endif /* PAXOS_DDL_ORIGIN_PROPAGATE_H */
