@@ -268,10 +268,6 @@ count_operations(const PaxosCommand *command)
 	}
 }
 
-/*
- * One command of an origin batch that is executed.  Its result, encoded and in
- * result_cxt, is made only when somebody here waits for it.
- */
 char *
 paxos_execute_command(px_bytes bytes, px_slot slot, uint32 index, px_node origin, bool careful,
 					  bool wanted, bool *remembered, Size *len)

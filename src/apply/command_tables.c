@@ -38,10 +38,6 @@ require_order_of_list(const PaxosKeyedList *list)
 		paxos_library_require(list->ops[i].table_id);
 }
 
-/*
- * No row is looked up through an index that may be out of order.  The tables are asked
- * about before any is locked: whoever rebuilds the indexes has it locked, too.
- */
 void
 paxos_touched_require_order(const PaxosCommand *command)
 {
@@ -92,7 +88,6 @@ note_changed_by_list(const PaxosKeyedList *list, const PaxosResultPart *parts)
 	}
 }
 
-/* For sessions that sleep until then: a table too many wakes one for nothing. */
 void
 paxos_touched_note(const PaxosCommand *command, const PaxosCommandResult *result)
 {

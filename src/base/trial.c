@@ -1,7 +1,7 @@
 /*
  * trial.c
  *	  Trying a statement: it is carried out in a subtransaction that is rolled back, so that what is
- *	  wrong with it is known before it is sent.
+ *	  wrong with it is known before it is sent.  Acting as a superuser or as the owner of a table.
  *
  * Errors of a trial reach the user as if PostgreSQL had carried out the statement; what is tried
  * again and again is not written to the log of the server.
@@ -312,10 +312,6 @@ rethrow(ErrorData *error)
 	ReThrowError(error);
 }
 
-/*
- * In PG_CATCH: the subtransaction must be gone before the error goes on, else
- * only it would be aborted and the session be left in a failed transaction.
- */
 void
 paxos_trial_rethrow(PaxosTrial *trial)
 {
@@ -332,7 +328,6 @@ paxos_trial_catch_concurrent_update(PaxosTrial *trial)
 	FreeErrorData(error);
 }
 
-/* Carry out one statement, given as text, inside a trial. */
 void
 paxos_ddl_run_text(const char *sql)
 {

@@ -1,7 +1,7 @@
 /*
  * trial.h
  *	  Trying a statement: it is carried out in a subtransaction that is rolled back, so that what is
- *	  wrong with it is known before it is sent.
+ *	  wrong with it is known before it is sent.  Acting as a superuser or as the owner of a table.
  */
 #ifndef PAXOS_BASE_TRIAL_H
 #define PAXOS_BASE_TRIAL_H

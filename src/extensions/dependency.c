@@ -20,7 +20,6 @@
 #include "base/catalog_scan.h"
 #include "ddl/catalog/object_use.h"
 #include "extensions/dependency.h"
-#include "extensions/record.h"
 #include "session/yield.h"
 #include "tables/extension_member.h"
 #include "tables/object.h"

@@ -47,7 +47,6 @@
 #include "ddl/deparse/query.h"
 #include "extensions/apply.h"
 #include "extensions/owner.h"
-#include "extensions/record.h"
 #include "extensions/script.h"
 #include "extensions/snapshot.h"
 #include "replicated/database.h"

@@ -31,7 +31,6 @@
 
 #include "base/address_list.h"
 #include "base/pattern.h"
-#include "ddl/bindings/reparse.h"
 #include "ddl/catalog/object_use.h"
 #include "gate/function_names.h"
 #include "gate/function_objects.h"

@@ -52,7 +52,6 @@
 #include "extensions/apply.h"
 #include "ddl/apply/names.h"
 #include "tables/extension_member.h"
-#include "extensions/record.h"
 #include "roles/catalog_write.h"
 #include "ddl/apply/temporary.h"
 #include "base/own_objects.h"

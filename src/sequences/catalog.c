@@ -36,7 +36,6 @@
 #include "base/shmem.h"
 #include "sequences/catalog.h"
 #include "sequences/ordered_catalog.h"
-#include "tables/owned_sequences.h"
 #include "tables/table.h"
 
 /* What it would count in if there were one node. */

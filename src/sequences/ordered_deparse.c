@@ -14,7 +14,6 @@
 #include "lib/stringinfo.h"
 #include "utils/builtins.h"
 
-#include "sequences/catalog.h"
 #include "sequences/ordered_deparse.h"
 #include "tables/table.h"
 
