@@ -53,6 +53,7 @@
 #include "replicated/history.h"
 #include "replicated/turn.h"
 #include "replicated/watermark.h"
+#include "row_locks/access_method.h"
 #include "row_locks/manager.h"
 #include "sequences/calls.h"
 #include "sequences/counter.h"
@@ -70,8 +71,8 @@
 #include "session/watchdog.h"
 #include "table_locks/bypass.h"
 #include "writeset/cancel.h"
+#include "writeset/capture.h"
 #include "writeset/idle.h"
-#include "writeset/propose.h"
 
 PG_MODULE_MAGIC;
 
@@ -538,7 +539,7 @@ _PG_init(void)
 	paxos_chains_install(shmem_request, shmem_startup);
 	paxos_transaction_install();
 
-	paxos_writeset_install_hooks();
+	paxos_row_change_hook = paxos_capture_row_change;
 	paxos_index_entry_install_hooks();
 	paxos_sequence_install();
 	paxos_advisory_install();

@@ -52,10 +52,10 @@
 #include "core/px_table.h"
 #include "feed/record.h"
 #include "leases/lock_queue.h"
+#include "replicated/held.h"
 #include "replicated/request.h"
 #include "replicated/window.h"
 #include "session/doomed.h"
-#include "table_locks/held.h"
 #include "values/position.h"
 
 /* It cannot fail by itself. */

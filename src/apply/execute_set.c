@@ -23,20 +23,18 @@
 #include "base/version.h"
 #include "command/command.h"
 #include "command/result.h"
-#include "convert/access_method.h"
 #include "core/px_table.h"
 #include "ddl/apply/definition.h"
-#include "feed/kv_version.h"
 #include "feed/record.h"
-#include "notify/apply.h"
+#include "replicated/held.h"
 #include "replicated/history.h"
 #include "replicated/parts.h"
+#include "replicated/set_feature.h"
 #include "replicated/set_index.h"
 #include "replicated/window.h"
 #include "session/doomed.h"
 #include "session/hot_rows.h"
 #include "session/queue.h"
-#include "table_locks/held.h"
 #include "tables/number.h"
 
 static px_slot denied_slot = 0;
@@ -319,10 +317,11 @@ paxos_execute_set(PaxosWriteSet *set, int version, px_slot slot, px_node origin,
 		paxos_change_begin(paxos_execution_position(slot, 0), working->log_time_us);
 		paxos_change_set_defines(set);
 	}
-	if (paxos_kv_version_concerns(set, false))
-		paxos_kv_version_of_set(working, origin, set, paxos_execution_position(slot, 0));
+	PAXOS_EACH_FEATURE (f, at_slot)
+		f->at_slot(working, origin, set, slot, false);
 	paxos_window_note(working, slot, changed, n);
-	outcome->notifies |= paxos_apply_notifications(working, origin, set);
+	PAXOS_EACH_FEATURE (f, apply)
+		outcome->notifies |= f->apply(working, origin, set);
 	if (set->n_parts > 0)
 		paxos_part_finish(working, origin, set->parts_of);
 }
@@ -347,7 +346,8 @@ paxos_execute_part(const PaxosSetPart *part, px_node origin, px_bytes bytes,
 	if (part->number == 0 && origin == paxos_shared->node_id)
 	{
 		paxos_execution_close(); /* a table may be dropped */
-		paxos_becoming_given_up(part->set);
+		PAXOS_EACH_FEATURE (f, given_up)
+			f->given_up(part->set);
 	}
 	fate = paxos_part_store(paxos_execution.working, origin, part, paxos_execution.version,
 							(const char *) bytes.data, bytes.len);

@@ -531,3 +531,45 @@ paxos_find_end(PaxosApplyTable *t)
 	MemoryContextDelete(f->cxt);
 	t->finder = NULL;
 }
+
+/*
+ * In a table without a primary key, all old rows are found before the first is changed.  A version that the
+ * set itself creates and changes again therefore has a name, and its place is kept between the two changes.
+ */
+typedef struct VersionName
+{
+	int64 table_id;
+	uint64 version;
+} VersionName;
+
+typedef struct Version
+{
+	VersionName name; /* hash key */
+	ItemPointerData tid;
+} Version;
+
+void
+paxos_versions_put(HTAB **versions, MemoryContext cxt, int64 table_id, uint64 version,
+				   ItemPointerData tid)
+{
+	HASHCTL ctl = {.keysize = sizeof(VersionName), .entrysize = sizeof(Version), .hcxt = cxt};
+	VersionName name = {table_id, version};
+
+	if (*versions == NULL)
+		*versions =
+			hash_create("paxos named versions", 16, &ctl, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
+	((Version *) hash_search(*versions, &name, HASH_ENTER, NULL))->tid = tid;
+}
+
+bool
+paxos_versions_take(HTAB *versions, int64 table_id, uint64 version, ItemPointer tid)
+{
+	VersionName name = {table_id, version};
+	const Version *found = versions != NULL ? hash_search(versions, &name, HASH_FIND, NULL) : NULL;
+
+	if (found == NULL)
+		return false;
+	*tid = found->tid;
+	(void) hash_search(versions, &name, HASH_REMOVE, NULL);
+	return true;
+}

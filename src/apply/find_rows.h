@@ -25,4 +25,11 @@ extern void paxos_find_replaced(PaxosApplyTable *t);
 /* The set has been applied. */
 extern void paxos_find_end(PaxosApplyTable *t);
 
+/* Notes where this node has stored a row's 'new_version'.  '*versions' is created in 'cxt' if it is NULL. */
+extern void paxos_versions_put(HTAB **versions, MemoryContext cxt, int64 table_id, uint64 version,
+							   ItemPointerData tid);
+
+/* Finds an 'old_version', and forgets it. */
+extern bool paxos_versions_take(HTAB *versions, int64 table_id, uint64 version, ItemPointer tid);
+
 #endif /* PAXOS_APPLY_FIND_ROWS_H */

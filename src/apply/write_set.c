@@ -20,7 +20,7 @@
  * update keeps its pointer, whereas an insert stores it again.  So the first such row that would be deleted and inserted
  * is updated instead.  That works for one row: all others whose unique values it can take have gone by then.
  *
- * For logical decoding, a set can instead have each change of a table in its order (logical/in_order.c).  Those are simply
+ * For logical decoding, a set can instead have each change of a table in its order (writeset/in_order.c).  Those are simply
  * repeated.
  *
  * Nothing here is the set's own fault.  Its constraints were checked where it ran,
@@ -86,10 +86,8 @@
 #include "command/command.h"
 #include "command/kept_value.h"
 #include "feed/record.h"
-#include "large_objects/apply.h"
-#include "large_objects/rows.h"
-#include "logical/apply.h"
 #include "replicated/parts.h"
+#include "replicated/set_feature.h"
 #include "replicated/watermark.h"
 #include "session/doomed.h"
 #include "session/yield.h"
@@ -203,7 +201,7 @@ says_of_rows(const PaxosWriteSet *body, int table)
 }
 
 /*
- * NULL for large objects; and for a table of whose rows nothing is said, and that has none, or has gone.  Parts name what their set
+ * NULL for a feature's table, which does not exist; and for a table of whose rows nothing is said, and that has none, or has gone.  Parts name what their set
  * has dropped; and version 1.0 names what a savepoint had changed or locked, and gave back.
  */
 static PaxosApplyTable **
@@ -220,7 +218,7 @@ open_tables(PaxosApply *apply, const PaxosWriteSet *body)
 		 * locked as a whole together with its partitions, has no rows; and the set's own
 		 * definitions may have dropped what it had locked */
 		if ((hold & ~PAXOS_TABLE_ONLY_READ) == 0 ||
-			body->tables[i].table_id == PAXOS_LARGE_OBJECT_TABLE_ID ||
+			(!OidIsValid(relid) && paxos_feature_of_table(body->tables[i].table_id) != NULL) ||
 			get_rel_relkind(relid) == RELKIND_PARTITIONED_TABLE ||
 			(PaxosSetDefines(body) && !OidIsValid(relid)))
 			continue;
@@ -503,7 +501,8 @@ apply_extra_row(Work *w, const PaxosSetRow *row)
 	CHECK_FOR_INTERRUPTS();
 	MemoryContextReset(w->apply->command_cxt);
 	MemoryContextSwitchTo(w->apply->command_cxt);
-	paxos_apply_extra_row(row);
+	PAXOS_EACH_FEATURE (f, apply_extra_row)
+		f->apply_extra_row(row);
 }
 
 /* What there is to do; the deletes; and what need not wait. */
@@ -512,7 +511,8 @@ first_pass(Work *w, const PaxosWriteSet *body)
 {
 	PaxosApplyTable **tables = open_tables(w->apply, body);
 
-	paxos_large_objects_apply(body);
+	PAXOS_EACH_FEATURE (f, apply_rows)
+		f->apply_rows(body);
 	for (int i = 0; i < body->n_rows; i++)
 	{
 		const PaxosSetRow *row = &body->rows[i];

@@ -15,11 +15,12 @@
 #include "base/alarm.h"
 #include "base/clusters.h"
 #include "base/error.h"
+#include "base/idle_node.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
-#include "base/idle_node.h"
+#include "base/trial.h"
 
 void (*paxos_no_member_hook)(void) = NULL;
 
@@ -175,4 +176,18 @@ paxos_require_tables(void)
 						errmsg("this node is a witness"),
 						errdetail("It votes, and has no consensus tables."),
 						errhint("Connect to another member.")));
+}
+
+bool
+paxos_row_locks_wanted(void)
+{
+	return paxos_row_locks == PAXOS_LOCKS_CLUSTER && !paxos_runs_replicated_ddl() &&
+		   !IsBinaryUpgrade && !paxos_in_own_script();
+}
+
+bool
+paxos_locks_tables_everywhere(void)
+{
+	return paxos_table_locks == PAXOS_LOCKS_CLUSTER && paxos_shared != NULL && !paxos_witness &&
+		   !RecoveryInProgress() && paxos_member_here();
 }

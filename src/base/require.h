@@ -30,4 +30,10 @@ extern void paxos_require_tables(void);
 /* Called before paxos_require_member() fails.  It can raise an error of its own. */
 extern void (*paxos_no_member_hook)(void);
 
+/* Does this session lock rows across nodes now? */
+extern bool paxos_row_locks_wanted(void);
+
+/* Does paxos.table_locks ask for locks on all nodes, and can this session take them? */
+extern bool paxos_locks_tables_everywhere(void);
+
 #endif /* PAXOS_BASE_REQUIRE_H */

@@ -50,6 +50,7 @@ bool paxos_witness = false;
 int paxos_local_writes = PAXOS_LOCAL_REFUSE;
 int paxos_compression = PAXOS_COMPRESSION_LZ4;
 bool paxos_notify = true;
+char *paxos_fence = "";
 bool paxos_notify_always = false;
 bool paxos_transparent_reads = false;
 bool paxos_report_read_only = false;

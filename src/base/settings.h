@@ -130,4 +130,8 @@ typedef enum PaxosSessionLoss
 /* PostgreSQL's record of a setting that exists, with the source of its value. */
 extern struct config_generic *paxos_setting_record(const char *name);
 
+/* A token, or empty (leases/fence.c). */
+extern char *paxos_fence;
+#define PaxosFenceIsSet() (paxos_fence[0] != '\0')
+
 #endif /* PAXOS_BASE_SETTINGS_H */

@@ -380,7 +380,7 @@ typedef struct PaxosShared
 	/* learner_lock: DDL that the other members must know of (ddl/origin/propagate.c). */
 	PaxosDdlProgress ddl_progress;
 
-	/* learner_lock: tables that transactions hold (table_locks/held.c); there may be more than room. */
+	/* learner_lock: tables that transactions hold (replicated/held.c); there may be more than room. */
 	int n_held;
 	int64 held[PAXOS_MAX_HELD];
 

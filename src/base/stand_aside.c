@@ -24,6 +24,7 @@ bool paxos_refuses_user_code = false;
 bool paxos_trying_as_owner = false;
 bool paxos_creating_as_schema_owner = false;
 bool paxos_applying = false;
+int paxos_event_trigger_depth = 0;
 bool paxos_applying_ahead = false;
 
 bool paxos_attempting = false;

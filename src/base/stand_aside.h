@@ -56,4 +56,7 @@ extern bool paxos_attempting;
  * own choice. */
 extern bool paxos_read_as_it_is;
 
+/* The number of running event triggers that replicated DDL has fired (ddl/origin/events.c). */
+extern int paxos_event_trigger_depth;
+
 #endif /* PAXOS_BASE_STAND_ASIDE_H */

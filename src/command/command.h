@@ -353,7 +353,7 @@ typedef enum PaxosHold
 
 #define PAXOS_TABLE_LOOKED_UP 0x100 /* rows of it were read by their keys, as of 'snapshot' */
 
-/* In a part: from here on nobody else changes it, as long as the set is alive (table_locks/held.c). */
+/* In a part: from here on nobody else changes it, as long as the set is alive (replicated/held.c). */
 #define PAXOS_TABLE_HELD 0x200
 
 /*
@@ -364,7 +364,7 @@ typedef enum PaxosHold
 
 /*
  * (Since format 5) The set has each change of its rows, in the order in which they were made, instead of their net effect
- * (logical/in_order.c).  The key of an update is the one before it.
+ * (writeset/in_order.c).  The key of an update is the one before it.
  */
 #define PAXOS_TABLE_IN_ORDER 0x800
 #define PAXOS_TABLE_ALL 0xfff

@@ -34,7 +34,7 @@
 #include "snapshot/send.h"
 #include "snapshot/source.h"
 #include "tables/table.h"
-#include "writeset/propose.h"
+#include "writeset/sent.h"
 
 /* Values in commands are text, and base64 makes a third more of it. */
 #define CHUNK_BYTES (PAXOS_PART_BYTES / 4 * 3)

@@ -28,6 +28,7 @@
 #include "ddl/origin/drop.h"
 #include "ddl/origin/object.h"
 #include "ddl/origin/object_statement.h"
+#include "ddl/origin/referred.h"
 #include "ddl/origin/retry.h"
 #include "extensions/adopt.h"
 #include "extensions/apply.h"
@@ -40,7 +41,6 @@
 #include "session/wait.h"
 #include "tables/extension_member.h"
 #include "tables/object.h"
-#include "writeset/referred.h"
 
 typedef struct Change
 {

@@ -16,13 +16,13 @@
 
 #include "command/ddl_option.h"
 #include "ddl/origin/object.h"
+#include "ddl/origin/referred.h"
 #include "ddl/origin/retry.h"
 #include "extensions/owner.h"
 #include "extensions/reassign.h"
 #include "extensions/record.h"
 #include "session/wait.h"
 #include "tables/object.h"
-#include "writeset/referred.h"
 
 static bool
 attempt_reassign(PaxosUtility *u, void *arg)

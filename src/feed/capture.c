@@ -22,7 +22,9 @@
 #include "utils/snapmgr.h"
 
 #include "base/secret_hash.h"
+#include "core/px_table.h"
 #include "feed/capture.h"
+#include "feed/kv_version.h"
 #include "feed/record.h"
 #include "tables/recorded.h"
 #include "tables/table.h"
@@ -67,6 +69,7 @@ paxos_recording_begin(const PaxosWriteSet *set)
 	HASHCTL ctl = {
 		.keysize = sizeof(PlaceKey), .entrysize = sizeof(Place), .hash = paxos_secret_hash};
 
+	paxos_change_begin_here();
 	if (PaxosSetDefines(set) || !any_recorded(set))
 		return NULL;
 	paxos_change_truncates(set);
@@ -95,8 +98,8 @@ paxos_recording_before(const PaxosRecording *recording)
 	return recording->before;
 }
 
-bool
-paxos_recording_is_new(PaxosRecording *recording, const TupleTableSlot *row)
+static bool
+is_new(PaxosRecording *recording, const TupleTableSlot *row)
 {
 	PlaceKey key = {row->tts_tableOid, ItemPointerGetBlockNumber(&row->tts_tid)};
 	OffsetNumber at = ItemPointerGetOffsetNumber(&row->tts_tid);
@@ -109,4 +112,32 @@ paxos_recording_is_new(PaxosRecording *recording, const TupleTableSlot *row)
 	found = (place->rows[at / 64] & bit) != 0;
 	place->rows[at / 64] |= bit;
 	return !found;
+}
+
+bool
+paxos_recording_add(PaxosRecording *recording, int64 table_id, TupleTableSlot *old,
+					TupleTableSlot *new)
+{
+	TupleTableSlot *row = new != NULL ? new : old;
+
+	if (recording != NULL && row != NULL && !is_new(recording, row))
+		return false;
+	paxos_change_row(table_id, old, new);
+	return true;
+}
+
+void
+paxos_recording_put(PaxosPartRows *rows)
+{
+	if (PaxosSetDefines(&rows->body))
+		paxos_change_set_defines(&rows->body);
+}
+
+void
+paxos_recording_at_slot(const PaxosReplicated *r, px_node origin, const PaxosWriteSet *set,
+						px_slot slot, bool in_turn)
+{
+	paxos_kv_version_of_set(r, origin, set, slot, in_turn);
+	if (in_turn)
+		paxos_change_decided(paxos_leap() + px_number(slot, 0), r->log_time_us);
 }

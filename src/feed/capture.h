@@ -8,7 +8,7 @@
 #include "executor/tuptable.h"
 #include "utils/snapshot.h"
 
-#include "command/command.h"
+#include "replicated/set_feature.h"
 
 typedef struct PaxosRecording PaxosRecording;
 
@@ -19,7 +19,13 @@ extern void paxos_recording_end(PaxosRecording *recording);
 /* Shows rows as they were before the transaction. */
 extern Snapshot paxos_recording_before(const PaxosRecording *recording);
 
-/* Has this row, which stands in its table, not been asked about before? */
-extern bool paxos_recording_is_new(PaxosRecording *recording, const TupleTableSlot *row);
+/* Either row may be NULL.  Returns false instead if 'recording', which is NULL without a primary key, has met the row before. */
+extern bool paxos_recording_add(PaxosRecording *recording, int64 table_id, TupleTableSlot *old,
+								TupleTableSlot *new);
+
+/* For hooks/write_sets.c. */
+extern void paxos_recording_put(PaxosPartRows *rows);
+extern void paxos_recording_at_slot(const PaxosReplicated *r, px_node origin,
+									const PaxosWriteSet *set, px_slot slot, bool in_turn);
 
 #endif /* PAXOS_FEED_CAPTURE_H */

@@ -20,7 +20,7 @@
  * Invariant: 'changed' grows with every write of a key, whatever its value, and a key that was deleted and is
  * made again has a higher one than ever before.
  *
- * No state.
+ * State: whether the set that waits for its turn has any to keep.
  */
 #include "postgres.h"
 
@@ -39,6 +39,7 @@
 #include "utils/snapmgr.h"
 
 #include "base/own_scan.h"
+#include "core/px_table.h"
 #include "feed/kv_version.h"
 #include "replicated/own_table.h"
 #include "replicated/parts.h"
@@ -56,6 +57,8 @@ typedef struct Keeping
 	CatalogIndexState indexes;
 	int64 position;
 } Keeping;
+
+static bool turn_concerns_kv = false;
 
 static Keeping
 open_versions(int64 position)
@@ -188,18 +191,22 @@ names_kv(const PaxosWriteSet *body)
 	return false;
 }
 
-bool
-paxos_kv_version_concerns(const PaxosWriteSet *set, bool lock)
+static bool
+concerns_kv(const PaxosWriteSet *set)
 {
 	bool any = set->first_steps > 0 || names_kv(set);
 
 	for (int i = 0; i < set->n_steps && !any; i++)
 		any = !set->steps[i].defines && names_kv(&set->steps[i].rows);
-	if (!any || !paxos_is_recorded(paxos_table_relid(PAXOS_KV_TABLE_ID)))
-		return false;
-	if (lock)
+	return any && paxos_is_recorded(paxos_table_relid(PAXOS_KV_TABLE_ID));
+}
+
+void
+paxos_kv_version_before_turn(const PaxosWriteSet *set)
+{
+	turn_concerns_kv = concerns_kv(set);
+	if (turn_concerns_kv)
 		table_close(table_open(paxos_internal_relid("kv_version"), RowExclusiveLock), NoLock);
-	return true;
 }
 
 static void
@@ -258,10 +265,13 @@ keep_steps(const Keeping *k, const PaxosReplicated *r, px_node origin, uint64 pa
 /* In the order in which its rows are applied (apply/execute_set.c). */
 void
 paxos_kv_version_of_set(const PaxosReplicated *r, px_node origin, const PaxosWriteSet *set,
-						int64 position)
+						px_slot slot, bool in_turn)
 {
-	Keeping k = open_versions(position);
+	Keeping k;
 
+	if (in_turn ? !turn_concerns_kv : !concerns_kv(set))
+		return;
+	k = open_versions(paxos_leap() + px_number(slot, 0));
 	for (uint32 number = set->first_steps; number > 0 && number <= set->last_steps; number++)
 	{
 		PaxosWriteSet part;

@@ -25,13 +25,9 @@ extern void paxos_kv_version_end(void);
 /* Learner: a keyed operation has made ('old' is NULL), changed or deleted ('new' is NULL) a row of paxos.kv. */
 extern void paxos_kv_version_of_row(TupleTableSlot *old, TupleTableSlot *new, int64 position);
 
-/*
- * A write set that has been certified: what it has done to paxos.kv, at this position.  Learner, or session in
- * its turn.  That has asked before it proposed, with 'true', whether there is anything to do, and so holds the
- * lock.
- */
-extern bool paxos_kv_version_concerns(const PaxosWriteSet *set, bool lock);
+/* What a certified write set has done to paxos.kv.  Before a turn, the first function takes the lock. */
+extern void paxos_kv_version_before_turn(const PaxosWriteSet *set);
 extern void paxos_kv_version_of_set(const PaxosReplicated *r, px_node origin,
-									const PaxosWriteSet *set, int64 position);
+									const PaxosWriteSet *set, px_slot slot, bool in_turn);
 
 #endif /* PAXOS_FEED_KV_VERSION_H */

@@ -213,7 +213,7 @@ static void
 make_command(PaxosCommand *command, PaxosKeyedOp *op)
 {
 	memset(command, 0, sizeof(*command));
-	if (!paxos_fence_is_set())
+	if (!PaxosFenceIsSet())
 	{
 		command->kind = PAXOS_COMMAND_KEYED;
 		command->u.keyed = *op;
@@ -232,7 +232,7 @@ take_fenced(PaxosCommandResult *result)
 {
 	if (result->failed || result->table_id != 0)
 		return;
-	if (!result->applied && paxos_fence_is_set())
+	if (!result->applied && PaxosFenceIsSet())
 		paxos_fence_raise_not_held();
 	if (result->n_parts == 1)
 	{

@@ -46,13 +46,13 @@
 #include "utils/rel.h"
 
 #include "base/compat.h"
+#include "base/settings.h"
 #include "base/stand_aside.h"
 #include "command/command.h"
 #include "ddl/deparse/suspect.h"
 #include "keyed/plan.h"
 #include "keyed/recheck.h"
 #include "keyed/scan.h"
-#include "leases/fence.h"
 #include "tables/restriction.h"
 #include "tables/setting_use.h"
 #include "tables/table.h"
@@ -737,7 +737,7 @@ paxos_keyed_choose_plan(PaxosExecutorCall *e)
 		paxos_executor_pass(e);
 	else if (paxos_restarting() || paxos_writeset_pending() ||
 			 (MyXactFlags & XACT_FLAGS_PIPELINING) != 0 || !paxos_stands_alone(plan, 0) ||
-			 paxos_fence_is_set() || needs_own_settings((CustomScan *) plan->planTree))
+			 PaxosFenceIsSet() || needs_own_settings((CustomScan *) plan->planTree))
 	{
 		e->query->plannedstmt =
 			llast_node(PlannedStmt, ((CustomScan *) plan->planTree)->custom_private);

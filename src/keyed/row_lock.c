@@ -19,6 +19,7 @@
 #include "utils/rel.h"
 
 #include "base/compat.h"
+#include "base/require.h"
 #include "ddl/catalog/definition.h"
 #include "keyed/recheck.h"
 #include "keyed/row_lock.h"

@@ -46,6 +46,7 @@
 #include "utils/rel.h"
 #include "utils/ruleutils.h"
 
+#include "base/require.h"
 #include "base/stand_aside.h"
 #include "command/command.h"
 #include "command/result.h"

@@ -22,6 +22,7 @@
 #include "keyed/row_lock.h"
 #include "keyed/submit.h"
 #include "leases/advisory_fence.h"
+#include "replicated/held.h"
 #include "row_locks/transaction.h"
 #include "session/command_lock.h"
 #include "session/doomed.h"
@@ -29,7 +30,6 @@
 #include "session/missed_ddl.h"
 #include "session/send_parts.h"
 #include "session/wait.h"
-#include "table_locks/held.h"
 #include "tables/readable.h"
 #include "writeset/capture.h"
 

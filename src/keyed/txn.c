@@ -27,6 +27,7 @@
 #include "utils/jsonb.h"
 #include "utils/uuid.h"
 
+#include "base/settings.h"
 #include "base/sql_function.h"
 #include "command/command.h"
 #include "command/result.h"
@@ -400,7 +401,7 @@ paxos_txn(PG_FUNCTION_ARGS)
 	px_slot slot;
 
 	paxos_begin_write("paxos_txn()");
-	if (paxos_fence_is_set())
+	if (PaxosFenceIsSet())
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("paxos_txn() does not support paxos.fence"),
 						errhint("RESET paxos.fence, and put {\"lock\": %s} in \"compare\".",

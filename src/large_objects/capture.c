@@ -31,7 +31,7 @@
 #include "replicated/database.h"
 #include "roles/deparse.h"
 #include "tables/table.h"
-#include "writeset/propose.h"
+#include "writeset/assemble.h"
 
 typedef enum ChangeKind
 {
@@ -229,7 +229,7 @@ describe_pages(const Change *change, const PaxosLargeObjectRows *to, void (*send
 }
 
 void
-paxos_large_object_describe(const PaxosCaptureChange *captured, PaxosPartRows *rows, uint16 table,
+paxos_large_object_describe(const char *captured, PaxosPartRows *rows, uint16 table,
 							void (*send)(void *arg), void *arg)
 {
 	MemoryContext caller = MemoryContextSwitchTo(
@@ -237,7 +237,7 @@ paxos_large_object_describe(const PaxosCaptureChange *captured, PaxosPartRows *r
 	PaxosLargeObjectRows to = {rows, table, require_role};
 	Change change;
 
-	memcpy(&change, captured->bytes, sizeof(change));
+	memcpy(&change, captured, sizeof(change));
 
 	/* If it is no longer replicated, a later entry drops it. */
 	if (change.kind == CHANGE_DROPS)

@@ -36,7 +36,7 @@ extern void paxos_large_objects_convert(void);
 extern void paxos_large_objects_report_local(void);
 
 /* Adds the rows of one captured change.  'send' is called whenever they fill a part, and must empty them. */
-extern void paxos_large_object_describe(const PaxosCaptureChange *captured, PaxosPartRows *rows,
-										uint16 table, void (*send)(void *arg), void *arg);
+extern void paxos_large_object_describe(const char *captured, PaxosPartRows *rows, uint16 table,
+										void (*send)(void *arg), void *arg);
 
 #endif /* PAXOS_LARGE_OBJECTS_CAPTURE_H */

@@ -40,7 +40,6 @@
 #include "convert/conversion_lock.h"
 #include "ddl/origin/object_statement.h"
 #include "large_objects/capture.h"
-#include "large_objects/functions.h"
 #include "large_objects/new_oid.h"
 #include "large_objects/statement.h"
 #include "large_objects/watch.h"
@@ -48,6 +47,7 @@
 #include "reads/transparent_read.h"
 #include "replicated/database.h"
 #include "tables/table.h"
+#include "writeset/calls.h"
 
 typedef struct WatchedIndex
 {

@@ -66,6 +66,7 @@
 #include "learner/witness_roles.h"
 #include "parallel_apply/leader.h"
 #include "replicated/closed.h"
+#include "replicated/held.h"
 #include "replicated/parts.h"
 #include "session/doomed.h"
 #include "session/missed_ddl.h"
@@ -73,7 +74,6 @@
 #include "session/running_command.h"
 #include "snapshot/load.h"
 #include "snapshot/source.h"
-#include "table_locks/held.h"
 #include "tables/library.h"
 #include "tables/time_zones.h"
 

@@ -73,6 +73,7 @@
 #include "parallel_apply/leader.h"
 #include "replicated/closed.h"
 #include "replicated/database.h"
+#include "replicated/held.h"
 #include "replicated/history.h"
 #include "replicated/parts.h"
 #include "replicated/request.h"
@@ -85,7 +86,6 @@
 #include "session/wake.h"
 #include "session/yield.h"
 #include "snapshot/load.h"
-#include "table_locks/held.h"
 #include "tables/library.h"
 
 /* One transaction takes no more than this, so that results and the watermark

@@ -30,6 +30,7 @@
 
 #include "leases/advisory_fence.h"
 #include "leases/lock_queue.h"
+#include "writeset/lease_keys.h"
 
 int64 paxos_advisory_lease = 0;
 
@@ -41,6 +42,12 @@ paxos_advisory_fence_terminate(void)
 			 errmsg("terminating connection because it has lost its advisory locks"),
 			 errdetail("Their lease has ended, and other connections may have held them since."),
 			 errhint("Reconnect and acquire the locks again.")));
+}
+
+void
+paxos_advisory_fence_put(PaxosPartRows *rows)
+{
+	paxos_lease_keys_fence(&rows->body, paxos_advisory_lease);
 }
 
 void

@@ -7,12 +7,16 @@
 
 #include "command/command.h"
 #include "command/result.h"
+#include "session/send_parts.h"
 
 /*
  * The lease under which this connection holds cluster-wide advisory locks, or 0 if it holds none.
  * Maintained by leases/advisory.c; every command other than a write set carries it.
  */
 extern int64 paxos_advisory_lease;
+
+/* Make the write set conflict with the end of that lease. */
+extern void paxos_advisory_fence_put(PaxosPartRows *rows);
 
 /* Terminate the connection if the lease has ended.  Call it after the set's base is chosen. */
 extern void paxos_advisory_fence_check(void);

@@ -8,7 +8,7 @@
  *
  * A token holds its lock until the lock's row is deleted or its lease ends (leases/lock_queue.c).
  * Before it is proposed, the transaction locks that row FOR KEY SHARE, and its write set gets the key
- * of the lease (leases/lease_keys.c).  The origin checks that the token holds the lock at the base of
+ * of the lease (writeset/lease_keys.c).  The origin checks that the token holds the lock at the base of
  * the set, and certification that neither has happened since.  paxos.session is not locked, because any
  * role with REFERENCES on it could then make the commit fail, by adding or dropping a foreign key.
  *
@@ -42,6 +42,7 @@
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/require.h"
+#include "base/settings.h"
 #include "base/stand_aside.h"
 #include "feed/position.h"
 #include "leases/fence.h"
@@ -49,8 +50,7 @@
 #include "session/wait.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
-
-char *paxos_fence = NULL;
+#include "writeset/lease_keys.h"
 
 static int64 token = 0;  /* 0: none */
 static int64 unseen = 0; /* the same, until a statement has waited for it */
@@ -104,12 +104,6 @@ paxos_assign_fence(const char *newval, void *extra)
 	if (value != token)
 		unseen = value;
 	token = value;
-}
-
-bool
-paxos_fence_is_set(void)
-{
-	return token != 0;
 }
 
 /* ------------------------------------------------------------------
@@ -243,10 +237,10 @@ paxos_fence_take(void)
 	taken_lease = place.session;
 }
 
-int64
-paxos_fence_lease(void)
+void
+paxos_fence_put(PaxosPartRows *rows)
 {
-	return taken_lease;
+	paxos_lease_keys_fence(&rows->body, taken_lease);
 }
 
 void

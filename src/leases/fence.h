@@ -8,14 +8,11 @@
 #include "utils/guc.h"
 
 #include "command/command.h"
+#include "session/send_parts.h"
 
 /* The setting. */
-extern char *paxos_fence;
 extern bool paxos_check_fence(char **newval, void **extra, GucSource source);
 extern void paxos_assign_fence(const char *newval, void *extra);
-
-/* Is there one? */
-extern bool paxos_fence_is_set(void);
 
 /*
  * Before a transaction's write set is proposed, or found not to be there: if the transaction has
@@ -23,8 +20,8 @@ extern bool paxos_fence_is_set(void);
  */
 extern void paxos_fence_take(void);
 
-/* After that: the lease that holds the lock, or 0 if the transaction is not fenced. */
-extern int64 paxos_fence_lease(void);
+/* After that: makes the set conflict with the end of the lease that holds the lock. */
+extern void paxos_fence_put(PaxosPartRows *rows);
 
 /* 55P03 if the lock has been lost since.  Call it after the base of the set is chosen. */
 extern void paxos_fence_check(void);

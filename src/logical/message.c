@@ -20,11 +20,11 @@
 #include "base/stand_aside.h"
 #include "logical/apply.h"
 #include "logical/decoding.h"
-#include "logical/extra_rows.h"
 #include "logical/message.h"
 #include "replicated/database.h"
 #include "tables/table.h"
 #include "values/row_size.h"
+#include "writeset/extra_rows.h"
 
 PG_FUNCTION_INFO_V1(paxos_emit_text_message);
 PG_FUNCTION_INFO_V1(paxos_emit_bytea_message);

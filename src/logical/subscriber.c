@@ -46,7 +46,6 @@
 #include "base/version.h"
 #include "ddl/origin/members.h"
 #include "hooks/database_defaults.h"
-#include "logical/extra_rows.h"
 #include "logical/progress.h"
 #include "logical/subscribed.h"
 #include "logical/subscriber.h"
@@ -55,6 +54,7 @@
 #include "tables/table.h"
 #include "writeset/capture.h"
 #include "writeset/commit.h"
+#include "writeset/extra_rows.h"
 #include "writeset/propose.h"
 
 /* For paxos_writeset_will_truncate(); statements count from 1. */

@@ -37,6 +37,7 @@
 #include "base/stand_aside.h"
 #include "notify/capture.h"
 #include "tables/table.h"
+#include "writeset/sent.h"
 
 PG_FUNCTION_INFO_V1(paxos_pg_notify);
 
@@ -133,18 +134,41 @@ paxos_notified_by_log(void)
 	return !said_here && *(volatile int *) &paxos_shared->notifier_procno >= 0;
 }
 
-PaxosNotification *
-paxos_notified_all(int *n, Size *bytes)
+/* What listeners elsewhere are to hear: beside rows that leave room for it, or in parts. */
+void
+paxos_notified_put(PaxosPartRows *rows)
 {
+	PaxosWriteSet *w = &rows->body;
+	PaxosNotification *all = said;
+	Size bytes = said_bytes;
+	int n = n_said;
+
+	if (n == 0)
+		return;
+
 	/* PostgreSQL's casts can produce invalid text, which no node would decode. */
 	for (int i = 0; i < n_said; i++)
 	{
 		(void) pg_verifymbstr(said[i].channel, (int) strlen(said[i].channel), false);
 		(void) pg_verifymbstr(said[i].payload, (int) strlen(said[i].payload), false);
 	}
-	*n = n_said;
-	*bytes = said_bytes;
-	return said;
+	if (bytes <= PAXOS_PART_BYTES / 4 && rows->bytes <= PAXOS_PART_BYTES)
+	{
+		w->n_notifications = n;
+		w->notifications = all;
+		return;
+	}
+	while (n > 0)
+	{
+		PaxosWriteSet part = {.notifications = all};
+
+		for (bytes = 0; n > 0 && bytes <= PAXOS_PART_BYTES; n--, all++, part.n_notifications++)
+			bytes += strlen(all->channel) + strlen(all->payload) + PAXOS_PART_ROW_BYTES;
+		(void) paxos_writeset_send_part(&part);
+		if (w->first_notifying == 0)
+			w->first_notifying = paxos_sent.n;
+		w->last_notifying = paxos_sent.n;
+	}
 }
 
 /* ------------------------------------------------------------------

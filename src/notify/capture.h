@@ -7,13 +7,13 @@
 
 #include "nodes/primnodes.h"
 
-#include "command/command.h"
+#include "session/send_parts.h"
 
 /* PostgreSQL has taken this notification; payload may be NULL. */
 extern void paxos_notified(const char *channel, const char *payload);
 
-/* All that has not been rolled back, in its order and each once; and what it takes in a command. */
-extern PaxosNotification *paxos_notified_all(int *n, Size *bytes);
+/* Adds to the write set all that has not been rolled back, in its order and each once. */
+extern void paxos_notified_put(PaxosPartRows *rows);
 
 /* Does paxos.notify_always ask that they are proposed, even without a change of a consensus table? */
 extern bool paxos_notified_alone(void);

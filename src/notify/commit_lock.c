@@ -19,25 +19,33 @@
  * is met all the same (a standby that has died in between, or applies to this very cluster), the
  * set is applied without its session, as after any other failure in the turn.
  *
- * No state.
+ * State: whether the transaction that is being proposed notifies.
  */
 #include "postgres.h"
 
+#include "access/table.h"
 #include "catalog/pg_database.h"
+#include "catalog/pg_language.h"
 #include "commands/async.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "storage/lock.h"
 #include "storage/proc.h"
+#include "utils/rel.h"
 
+#include "base/catalog_scan.h"
+#include "notify/capture.h"
 #include "notify/commit_lock.h"
 #include "session/late_cancel.h"
+#include "writeset/capture.h"
 
 /* The learner stands still so long at most. */
 #define MOST_MS 2000
 
-bool
-paxos_notify_pending(void)
+static bool notifies = false;
+
+static bool
+is_pending(void)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	volatile bool pending = false;
@@ -56,9 +64,44 @@ paxos_notify_pending(void)
 	return pending;
 }
 
+/*
+ * Such a trigger may notify by itself, as that of the extension tcn does, and the set does not say so.  A
+ * table that was touched in a savepoint, and no more, may have gone with it.
+ */
+static bool
+has_trigger_in_c(const PaxosCapture *set)
+{
+	for (int i = 0; i < set->n_tables; i++)
+	{
+		Relation rel = try_table_open(set->tables[i].relid, AccessShareLock);
+		TriggerDesc *triggers = rel != NULL ? rel->trigdesc : NULL;
+		bool found = false;
+
+		for (int j = 0; triggers != NULL && j < triggers->numtriggers && !found; j++)
+			found = !triggers->triggers[j].tgisinternal &&
+					paxos_function_language(triggers->triggers[j].tgfoid) == ClanguageId;
+		if (rel != NULL)
+			table_close(rel, NoLock);
+		if (found)
+			return true;
+	}
+	return false;
+}
+
+/* The set says what listeners are to hear, those on this node among them. */
+void
+paxos_notify_before_assembly(bool *may_leave)
+{
+	notifies = is_pending();
+	if (notifies && *may_leave)
+		*may_leave = paxos_notified_by_log() && !has_trigger_in_c(paxos_capture_current());
+}
+
 void
 paxos_notify_look(void)
 {
+	if (!notifies)
+		return;
 	LockSharedObject(DatabaseRelationId, InvalidOid, 0, AccessExclusiveLock);
 	UnlockSharedObject(DatabaseRelationId, InvalidOid, 0, AccessExclusiveLock);
 }
@@ -75,7 +118,7 @@ paxos_notify_lock(void)
 	LOCKTAG tag;
 
 	SET_LOCKTAG_OBJECT(tag, InvalidOid, DatabaseRelationId, InvalidOid, 0);
-	if (LockAcquire(&tag, AccessExclusiveLock, false, true) != LOCKACQUIRE_NOT_AVAIL)
+	if (!notifies || LockAcquire(&tag, AccessExclusiveLock, false, true) != LOCKACQUIRE_NOT_AVAIL)
 		return;
 
 	/* a cancel that came with the turn came too late */

@@ -5,8 +5,8 @@
 #ifndef PAXOS_NOTIFY_COMMIT_LOCK_H
 #define PAXOS_NOTIFY_COMMIT_LOCK_H
 
-/* Has the running transaction anything to notify of? */
-extern bool paxos_notify_pending(void);
+/* Finds out whether the transaction notifies.  If not, the other two do nothing. */
+extern void paxos_notify_before_assembly(bool *may_leave);
 
 /* Before the set is sent: wait until nobody holds up those who notify. */
 extern void paxos_notify_look(void);

@@ -23,8 +23,8 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "parallel_apply/origin.h"
+#include "session/doomed.h"
 #include "session/fitness.h"
-#include "writeset/capture.h"
 
 /* A worker gets this time, and so many times what the transaction has taken on the origin. */
 #define LEAST_WAIT_US UINT64CONST(30000000)
@@ -104,7 +104,8 @@ paxos_parallel_await(const PaxosAnnouncement *announced)
 	{
 		bool waits = false;
 
-		paxos_writeset_check();
+		if (paxos_is_doomed() != PAXOS_NOT_DOOMED)
+			paxos_doomed_raise();
 		CHECK_FOR_INTERRUPTS();
 		for (int i = 0; i < n; i++)
 			waits |= poll_member(&members[i], announced);

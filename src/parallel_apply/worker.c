@@ -38,11 +38,10 @@
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "base/worker.h"
-#include "feed/kv_version.h"
-#include "notify/apply.h"
 #include "parallel_apply/state.h"
 #include "parallel_apply/worker.h"
 #include "replicated/parts.h"
+#include "replicated/set_feature.h"
 #include "replicated/set_index.h"
 #include "replicated/turn.h"
 #include "replicated/window.h"
@@ -200,13 +199,15 @@ run_transaction(void)
 	paxos_execute_set_early(&set, job->origin, changed, n_changed);
 	paxos_execute_end();
 	tables = paxos_turn_open_tables();
-	tables.versions = paxos_kv_version_concerns(&set, true);
+	PAXOS_EACH_FEATURE (f, before_turn)
+		f->before_turn(&set);
 	if (!await_turn())
 		return;
 
 	HOLD_INTERRUPTS();
 	replicated.applied = paxos_turn_write_slot(&tables, job->origin, &set, changed, n_changed);
-	(void) paxos_apply_notifications(&replicated, job->origin, &set);
+	PAXOS_EACH_FEATURE (f, apply)
+		(void) f->apply(&replicated, job->origin, &set);
 	paxos_turn_close_tables(&tables);
 	PopActiveSnapshot();
 	CommitTransactionCommand();

@@ -39,12 +39,14 @@
 #include "utils/rel.h"
 
 #include "base/compat.h"
+#include "base/require.h"
 #include "base/trial.h"
 #include "base/utility.h"
 #include "command/command.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/origin/members.h"
 #include "ddl/origin/object.h"
+#include "ddl/origin/referred.h"
 #include "ddl/origin/retry.h"
 #include "ddl/origin/transaction.h"
 #include "privileges/grant.h"
@@ -55,7 +57,6 @@
 #include "tables/object.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
-#include "writeset/referred.h"
 
 static void
 deparse_privileges(StringInfo out, const GrantStmt *stmt)

@@ -4,7 +4,7 @@
  *
  * The other nodes execute a step at the transaction's slot, and PostgreSQL checks its role's privileges again there.  If
  * the role has lost a membership by then, they would all be stuck at a transaction that its origin has committed.  Revoking
- * a membership does not wait for that transaction, so it has to fail instead (writeset/referred.c).  The same holds if the
+ * a membership does not wait for that transaction, so it has to fail instead (ddl/origin/referred.c).  The same holds if the
  * owner of an extension's member that the step uses is no superuser any more (ddl/bindings/binding.c).
  *
  * No state.

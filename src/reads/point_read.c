@@ -38,6 +38,7 @@
 #include "utils/snapmgr.h"
 
 #include "base/compat.h"
+#include "base/require.h"
 #include "base/settings.h"
 #include "reads/availability.h"
 #include "reads/definitions.h"

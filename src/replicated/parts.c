@@ -19,7 +19,7 @@
  * of them is there makes no difference any more.  So nothing of a session that was killed, or
  * of a node that was, is left for good: its incarnation ends, or the time does.
  *
- * A part may hold tables (table_locks/held.c).  A part with a large row arrives as several *fragments*,
+ * A part may hold tables (replicated/held.c).  A part with a large row arrives as several *fragments*,
  * each a part with its own number.  Readers get the whole as the last of them, and the others as empty.
  * The *announcement* of a heavy set is a fragment by itself, with a copy of the set (architecture.md § 6).
  *

@@ -55,7 +55,7 @@ extern void paxos_part_finished(const PaxosReplicated *r, px_node origin, uint64
  * more. */
 extern bool paxos_part_sweep(const PaxosReplicated *r);
 
-/* Which set, if any, holds a table (table_locks/held.c); is a set of this origin that changes it lost by
+/* Which set, if any, holds a table (replicated/held.c); is a set of this origin that changes it lost by
  * that; does any hold one, perhaps; and which tables are held:
  * returns how many, of which there may be no room for some. */
 typedef struct PaxosHolder

@@ -21,16 +21,14 @@
 
 #include "base/clusters.h"
 #include "base/settings.h"
-#include "feed/kv_version.h"
-#include "feed/record.h"
 #include "replicated/parts.h"
+#include "replicated/set_feature.h"
 #include "replicated/turn.h"
 #include "replicated/watermark.h"
 #include "replicated/window.h"
 #include "session/doomed.h"
 #include "session/queue.h"
 #include "tables/number.h"
-#include "tables/recorded.h"
 #include "tables/table.h"
 
 typedef struct Turn
@@ -137,11 +135,10 @@ paxos_turn_write_slot(const PaxosTurnTables *tables, px_node origin, const Paxos
 		paxos_queue_defines(slot);
 	}
 	paxos_window_row(tables->window, slot, changed, n_changed);
-	if (tables->versions)
-		paxos_kv_version_of_set(&after, origin, set, paxos_leap() + px_number(slot, 0));
+	PAXOS_EACH_FEATURE (f, at_slot)
+		f->at_slot(&after, origin, set, slot, true);
 	if (set->n_parts > 0)
 		paxos_part_finish_here(tables->parts, &after, origin, set->parts_of);
-	paxos_change_decided(paxos_leap() + px_number(slot, 0), after.log_time_us);
 	if (!paxos_replicated_write(tables->replicated, &before, &after))
 		elog(ERROR, "%s.%s was changed by another process", PAXOS_SCHEMA, "replicated");
 	turn->after.tid = after.tid;

@@ -32,7 +32,6 @@ typedef struct PaxosTurnTables
 	Relation replicated;
 	Relation window;
 	Relation parts;
-	bool versions; /* paxos_kv_version_concerns(), for the caller to set */
 } PaxosTurnTables;
 
 extern PaxosTurnTables paxos_turn_open_tables(void);

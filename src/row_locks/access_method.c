@@ -34,6 +34,7 @@
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/invalidation.h"
+#include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
@@ -69,13 +70,6 @@ report_change(Relation rel, ItemPointer before, TupleTableSlot *after)
 {
 	if (paxos_row_change_hook != NULL)
 		paxos_row_change_hook(rel, before, after);
-}
-
-bool
-paxos_row_locks_wanted(void)
-{
-	return paxos_row_locks == PAXOS_LOCKS_CLUSTER && !paxos_runs_replicated_ddl() &&
-		   !IsBinaryUpgrade && !paxos_in_own_script();
 }
 
 void

@@ -38,10 +38,7 @@ typedef struct PaxosIndexBuild
 /* False before the extension's script is updated to 1.2, when consensus tables have the heap's handler. */
 extern bool paxos_reports_row_changes(Relation rel);
 
-/* Does this session lock rows across nodes now? */
-extern bool paxos_row_locks_wanted(void);
-
-/* Raises an error if it does, and the extension's script is too old for that. */
+/* Raises an error if paxos_row_locks_wanted(), and the extension's script is too old for that. */
 extern void paxos_row_locks_require(Relation rel);
 
 /* The statement is about to change consensus tables. */

@@ -54,7 +54,6 @@
 #include "sequences/ordered_catalog.h"
 #include "tables/object.h"
 #include "tables/table.h"
-#include "writeset/propose.h"
 
 /* The transaction in which PostgreSQL's own nextval() was about to run. */
 static LocalTransactionId unreplaced_in = InvalidLocalTransactionId;
@@ -230,8 +229,8 @@ paxos_refuse_unreplaced_calls(void)
 	}
 }
 
-static void
-before_proposal(void)
+void
+paxos_sequence_before_assembly(bool *may_leave)
 {
 	paxos_refuse_unreplaced_calls();
 	unreplaced_in = InvalidLocalTransactionId; /* a decided write set must not fail */
@@ -347,6 +346,5 @@ paxos_sequence_calls_utility(PaxosUtility *u)
 void
 paxos_sequence_install(void)
 {
-	paxos_writeset_before_proposal = before_proposal;
 	paxos_number_is_drawn_hook = paxos_number_is_drawn;
 }

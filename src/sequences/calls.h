@@ -22,6 +22,9 @@ extern Node *paxos_sequence_replace_identities(Node *node);
 /* Has the running trial of DDL begun to evaluate a user's function or a partition bound?  Until then it only prepares expressions. */
 extern bool paxos_trial_is_evaluating(void);
 
+/* Adds the positions of sequences to the write set. */
+extern void paxos_sequence_before_assembly(bool *may_leave);
+
 extern void paxos_sequence_install(void);
 extern PaxosAccessHandler paxos_sequence_calls_access;
 extern PaxosExecutorHandler paxos_sequence_calls_start;

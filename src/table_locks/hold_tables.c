@@ -1,23 +1,24 @@
 /*
  * hold_tables.c
  *	  Before a transaction changes the definition of a table, it keeps the other nodes away from it
- *	  (table_locks/held.c).
+ *	  (replicated/held.c).
  *
  * No state.
  */
 #include "postgres.h"
 
 #include "base/error.h"
+#include "base/require.h"
 #include "command/command.h"
+#include "replicated/held.h"
 #include "replicated/window.h"
-#include "table_locks/held.h"
 #include "table_locks/hold_tables.h"
 #include "table_locks/proxy_link.h"
 #include "table_locks/table_lock.h"
 #include "tables/number.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
-#include "writeset/propose.h"
+#include "writeset/sent.h"
 
 /* Those of its tables that others know, and that the transaction does not hold yet. */
 static PaxosWriteSet

@@ -1,7 +1,7 @@
 /*
  * hold_tables.h
  *	  Before a transaction changes the definition of a table, it keeps the other nodes away from it
- *	  (table_locks/held.c).
+ *	  (replicated/held.c).
  */
 #ifndef PAXOS_TABLE_LOCKS_HOLD_TABLES_H
 #define PAXOS_TABLE_LOCKS_HOLD_TABLES_H

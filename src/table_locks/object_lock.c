@@ -27,6 +27,7 @@
 #include "utils/inval.h"
 
 #include "base/command_text.h"
+#include "base/require.h"
 #include "base/text_digest.h"
 #include "ddl/catalog/name_parts.h"
 #include "ddl/catalog/object_name.h"

@@ -27,6 +27,7 @@
 #include "utils/rel.h"
 
 #include "base/compat.h"
+#include "base/require.h"
 #include "base/shmem.h"
 #include "session/fitness.h"
 #include "table_locks/statement.h"

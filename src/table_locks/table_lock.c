@@ -50,6 +50,7 @@
 #include "tables/object.h"
 #include "tables/privileges.h"
 #include "tables/table.h"
+#include "writeset/capture.h"
 
 /* Lets the request for which this one has stepped back reach the arbiter. */
 #define REQUEUE_PAUSE_MS 10
@@ -80,13 +81,6 @@ static uint64 last_request = 0;
 
 /* While it is set, the locks outlast commits. */
 static Oid kept_table = InvalidOid;
-
-bool
-paxos_locks_tables_everywhere(void)
-{
-	return paxos_table_locks == PAXOS_LOCKS_CLUSTER && paxos_shared != NULL && !paxos_witness &&
-		   !RecoveryInProgress() && paxos_member_here();
-}
 
 bool
 paxos_holds_locks_everywhere(void)
@@ -577,8 +571,10 @@ paxos_lock_tables_of_ddl(const PaxosDdlOp *op, bool in_transaction, bool *acquir
  * So once it has lost, and not to other DDL, writers have to wait for its commit.
  */
 void
-paxos_lock_out_writers(const PaxosCapture *set, px_slot base)
+paxos_lock_out_writers(px_slot base)
 {
+	const PaxosCapture *set = paxos_capture_current();
+
 	if (paxos_queue_defined() > base)
 		return;
 	for (int i = 0; i < set->n_steps; i++)

@@ -8,12 +8,8 @@
 #include "storage/lockdefs.h"
 
 #include "command/command.h"
-#include "writeset/capture.h"
 
-/* Does paxos.table_locks ask for them, and can this session take them? */
-extern bool paxos_locks_tables_everywhere(void);
-
-/* Does the transaction hold any such lock, on a table or on an object? */
+/* Does the transaction hold any lock on all nodes, on a table or on an object? */
 extern bool paxos_holds_locks_everywhere(void);
 
 /*
@@ -52,7 +48,7 @@ extern bool paxos_lock_tables_of_ddl(const PaxosDdlOp *op, bool in_transaction, 
 extern bool paxos_lock_at_arbiter(int64 key, LOCKMODE mode, const char *what);
 
 /* Call before a write set that has lost is proposed again.  May wait for further locks. */
-extern void paxos_lock_out_writers(const PaxosCapture *set, px_slot base);
+extern void paxos_lock_out_writers(px_slot base);
 
 /* Until paxos_bypass_end(), the learner may share those of these modes.  Locking such a table again waits for the learner. */
 extern void paxos_share_table_locks(LOCKMASK modes);

@@ -33,7 +33,6 @@
 
 #include "base/own_objects.h"
 #include "base/stand_aside.h"
-#include "large_objects/functions.h"
 #include "replicated/database.h"
 #include "writeset/calls.h"
 #include "writeset/function_reach.h"
@@ -65,6 +64,33 @@ is_privilege_inquiry(Oid function)
 
 	return strncmp(name, "has_", strlen("has_")) == 0 ||
 		   strncmp(name, "pg_has_role", strlen("pg_has_role")) == 0;
+}
+
+PaxosLargeObjectUse
+paxos_large_object_use(Oid function)
+{
+	switch (function)
+	{
+		case F_LO_OPEN:
+		case F_LO_GET_OID:
+		case F_LO_GET_OID_INT8_INT4:
+		case F_LO_EXPORT:
+			return PAXOS_LARGE_OBJECT_LOOKS_UP;
+		case F_LO_CREAT:
+		case F_LO_IMPORT_TEXT:
+		case F_LOWRITE:
+		case F_LO_TRUNCATE:
+		case F_LO_TRUNCATE64:
+			return PAXOS_LARGE_OBJECT_CHANGES;
+		case F_LO_CREATE:
+		case F_LO_FROM_BYTEA:
+		case F_LO_IMPORT_TEXT_OID:
+		case F_LO_PUT:
+		case F_LO_UNLINK:
+			return PAXOS_LARGE_OBJECT_LOOKS_UP_AND_CHANGES;
+		default:
+			return PAXOS_LARGE_OBJECT_UNUSED;
+	}
 }
 
 /* (Those of schema paxos read no consensus table; a view of what goes on must not wait.) */

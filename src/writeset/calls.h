@@ -21,6 +21,17 @@ extern bool paxos_calls_user_function(const PlannedStmt *stmt, bool (*test)(Oid 
 /* A function such as has_table_privilege(). */
 extern bool paxos_calls_privilege_inquiry(const PlannedStmt *stmt);
 
+/* What PostgreSQL's functions do with large objects, as bits. */
+typedef enum PaxosLargeObjectUse
+{
+	PAXOS_LARGE_OBJECT_UNUSED = 0,
+	PAXOS_LARGE_OBJECT_LOOKS_UP = 1, /* by its OID, so the node must be up to date */
+	PAXOS_LARGE_OBJECT_CHANGES = 2,
+	PAXOS_LARGE_OBJECT_LOOKS_UP_AND_CHANGES = 3
+} PaxosLargeObjectUse;
+
+extern PaxosLargeObjectUse paxos_large_object_use(Oid function);
+
 extern PaxosPlannerHandler paxos_calls_plan;
 
 #endif /* PAXOS_WRITESET_CALLS_H */

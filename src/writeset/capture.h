@@ -17,6 +17,7 @@
 #include "utils/relcache.h"
 
 #include "command/command.h"
+#include "replicated/set_feature.h"
 #include "tables/row_identity.h"
 #include "tables/row_key.h"
 #include "writeset/spill.h"
@@ -138,9 +139,10 @@ typedef struct PaxosCaptureTable
 	int n_key;
 	AttrNumber key[INDEX_MAX_KEYS];
 	TupleDesc key_desc;
-	PaxosIdentity *identity; /* NULL if it has a primary key */
-	bool identifies;         /* existing rows have been changed or locked by that */
-	List *lease_keys;        /* leases/lease_keys.c */
+	PaxosIdentity *identity;        /* NULL if it has a primary key */
+	bool identifies;                /* existing rows have been changed or locked by that */
+	const PaxosSetFeature *feature; /* that describes its changes, if it is no real table */
+	List *lease_keys;               /* writeset/lease_keys.c */
 } PaxosCaptureTable;
 
 /* In a table without a primary key.  What stood there before another TRUNCATE has gone. */
@@ -163,7 +165,7 @@ typedef struct PaxosCaptureChange
 	char *bytes;
 } PaxosCaptureChange;
 
-/* A further 'what': one change, by a PaxosOrderedChange (logical/in_order.h). */
+/* A further 'what': one change, by a PaxosOrderedChange (writeset/in_order.h). */
 #define PAXOS_CAPTURED_IN_ORDER 0x80
 
 /* Since when a bit of a table's 'hold' or 'rows' is set: it goes with that savepoint. */
@@ -247,8 +249,7 @@ typedef struct PaxosCapture
 	PaxosCaptureStep *steps;
 	int n_held;
 	int held_room;
-	PaxosCaptureHeld
-		*held; /* tables that others do not change until it ends (table_locks/held.c) */
+	PaxosCaptureHeld *held; /* tables that others do not change until it ends (replicated/held.c) */
 } PaxosCapture;
 
 /* Of the running transaction; NULL: nothing has been captured. */

@@ -24,7 +24,7 @@ extern Snapshot paxos_kept_values_snapshot(void);
 extern Bitmapset *paxos_kept_values(const PaxosCapture *set, const PaxosCaptureTable *table,
 									Relation rel, TupleTableSlot *former, TupleTableSlot *row);
 
-/* The same if other nodes repeat the update from 'former' to 'row' (logical/in_order.c). */
+/* The same if other nodes repeat the update from 'former' to 'row' (writeset/in_order.c). */
 extern Bitmapset *paxos_kept_by_update(TupleTableSlot *former, TupleTableSlot *row);
 
 #endif /* PAXOS_WRITESET_KEPT_VALUES_H */

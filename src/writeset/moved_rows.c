@@ -19,7 +19,7 @@
 #include "miscadmin.h"
 #include "utils/snapmgr.h"
 
-#include "row_locks/access_method.h"
+#include "base/require.h"
 #include "writeset/moved_rows.h"
 
 static bool

@@ -9,7 +9,7 @@
  * So a command needs the casts between the types that it can reach, like the objects that it refers to.  For those
  * that do not exist yet, it carries the lowest number that its origin has not seen.  It is retried if a cast or
  * overload that concerns it has such a number, or the last change of such an extension does (ddl/apply/object.c,
- * writeset/referred.c).
+ * ddl/origin/referred.c).
  *
  * The same goes for the row types that it can reach, whose attributes decide whether their values can be compared.
  * And for the domains, whose constraints decide where they may be used.

@@ -6,7 +6,7 @@
  * schema in the name has been renamed or closed since, or an argument type of a function has been renamed.  An
  * autocommit statement then fails on all nodes alike.  But the origin of a transaction does not execute its DDL
  * again, so it would commit what no other node can apply.  Therefore a transaction locks these objects
- * (table_locks/object_lock.c), and checks them before it commits (writeset/referred.c).
+ * (table_locks/object_lock.c), and checks them before it commits (ddl/origin/referred.c).
  *
  * No state.
  */

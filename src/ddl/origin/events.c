@@ -53,7 +53,6 @@ typedef struct Statement
 } Statement;
 
 static Statement *current = NULL;
-static int firing_depth = 0;
 static PGFunction next_body = NULL;
 
 static const struct
@@ -120,7 +119,7 @@ static Datum
 call_if_due(PG_FUNCTION_ARGS)
 {
 	Statement *statement = current;
-	int depth = firing_depth;
+	int depth = paxos_event_trigger_depth;
 	Datum result;
 
 	fcinfo->flinfo->fn_addr = next_body;
@@ -128,7 +127,7 @@ call_if_due(PG_FUNCTION_ARGS)
 		return FunctionCallInvoke(fcinfo);
 	if (!is_due(((EventTriggerData *) fcinfo->context)->event, fcinfo->flinfo->fn_oid))
 		PG_RETURN_NULL();
-	firing_depth += statement->is_firing ? 1 : 0;
+	paxos_event_trigger_depth += statement->is_firing ? 1 : 0;
 	current = paxos_trying ? statement : NULL;
 	PG_TRY();
 	{
@@ -137,7 +136,7 @@ call_if_due(PG_FUNCTION_ARGS)
 	PG_FINALLY();
 	{
 		current = statement;
-		firing_depth = depth;
+		paxos_event_trigger_depth = depth;
 	}
 	PG_END_TRY();
 	return result;
@@ -157,12 +156,6 @@ paxos_events_on_call(FmgrHookEventType event, FmgrInfo *function)
 		return;
 	next_body = function->fn_addr;
 	function->fn_addr = call_if_due;
-}
-
-bool
-paxos_events_are_firing(void)
-{
-	return firing_depth > 0;
 }
 
 /* ---- firing ---- */

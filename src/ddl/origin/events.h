@@ -24,9 +24,6 @@ extern void paxos_events_note_sent(void);
 /* One of its steps is about to be executed, with the learner's powers.  Returns the value for paxos_ddl_subcommand_of. */
 extern CommandTag paxos_events_begin_step(void);
 
-/* Is a trigger running that was fired here? */
-extern bool paxos_events_are_firing(void);
-
 /* For the function manager's hooks. */
 extern bool paxos_events_need_hook(Oid function);
 extern void paxos_events_on_call(FmgrHookEventType event, FmgrInfo *function);

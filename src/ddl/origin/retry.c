@@ -73,14 +73,15 @@
 #include "ddl/origin/members.h"
 #include "ddl/origin/not_null.h"
 #include "ddl/origin/propagate.h"
+#include "ddl/origin/referred.h"
 #include "ddl/origin/retry.h"
 #include "ddl/origin/transaction.h"
 #include "extensions/altered_member.h"
 #include "gate/origin.h"
 #include "leases/advisory_fence.h"
-#include "leases/fence.h"
 #include "privileges/issuer_rights.h"
 #include "privileges/owner_privileges.h"
+#include "replicated/held.h"
 #include "roles/replicated.h"
 #include "sequences/mode.h"
 #include "session/command_lock.h"
@@ -89,7 +90,6 @@
 #include "session/wait.h"
 #include "table_locks/bypass.h"
 #include "table_locks/ddl_locks.h"
-#include "table_locks/held.h"
 #include "table_locks/hold_tables.h"
 #include "table_locks/lock_sharing.h"
 #include "table_locks/object_lock.h"
@@ -99,7 +99,6 @@
 #include "tables/readable.h"
 #include "tables/table.h"
 #include "writeset/propose.h"
-#include "writeset/referred.h"
 #include "writeset/restart.h"
 
 /* For an answer of the cluster about what this node lacks, when the statement has failed. */
@@ -592,9 +591,8 @@ static bool
 stands_alone(const PaxosUtility *u)
 {
 	return u->context == PROCESS_UTILITY_TOPLEVEL && !IsTransactionBlock() && !IsSubTransaction() &&
-		   (MyXactFlags & XACT_FLAGS_PIPELINING) == 0 && !paxos_fence_is_set() &&
-		   !u->follows_writes && !paxos_writeset_pending() &&
-		   (ActivePortal == NULL || !paxos_has_open_cursor());
+		   (MyXactFlags & XACT_FLAGS_PIPELINING) == 0 && !PaxosFenceIsSet() && !u->follows_writes &&
+		   !paxos_writeset_pending() && (ActivePortal == NULL || !paxos_has_open_cursor());
 }
 
 void

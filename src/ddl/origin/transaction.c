@@ -13,7 +13,7 @@
  * happened before and is the same for both ways (ddl/origin/table.c and all that define something); what a
  * set does at its slot (apply/execute_set.c); the numbers of what is new (tables/number.c).
  *
- * Its tables are held first (table_locks/held.c): nobody else changes them, on any node, before the
+ * Its tables are held first (replicated/held.c): nobody else changes them, on any node, before the
  * transaction ends.
  *
  * Four rules keep nodes equal:
@@ -64,6 +64,7 @@
 #include "ddl/catalog/row_type.h"
 #include "ddl/origin/events.h"
 #include "ddl/origin/heavy.h"
+#include "ddl/origin/referred.h"
 #include "ddl/origin/transaction.h"
 #include "leases/session_row.h"
 #include "privileges/issuer_rights.h"
@@ -76,9 +77,9 @@
 #include "tables/number.h"
 #include "tables/object.h"
 #include "tables/table.h"
+#include "writeset/assemble.h"
 #include "writeset/capture.h"
 #include "writeset/propose.h"
-#include "writeset/referred.h"
 
 bool paxos_ddl_in_transaction = false;
 bool paxos_ddl_computes_rows = false;

@@ -1,4 +1,4 @@
-# A logical slot gives what it would give on one server, whichever node has made the changes (src/logical/in_order.c).
+# A logical slot gives what it would give on one server, whichever node has made the changes (src/writeset/in_order.c).
 # Only node 3 has wal_level = logical.  Another of its databases stands for the one server.
 use strict;
 use warnings;

@@ -3,7 +3,7 @@
 # table.  A consumer goes on anywhere, with the position of the last answer.
 #
 # Fails without: the position of its slot for what a session's own transaction has recorded
-# (paxos_change_decided() in writeset/propose.c).
+# (paxos_change_decided() in feed/capture.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# Large writes and DDL that involve leases do not conflict with the transactions of other leases (src/leases/lease_keys.c).
+# Large writes and DDL that involve leases do not conflict with the transactions of other leases (src/writeset/lease_keys.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -20,10 +20,11 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
-#include "logical/extra_rows.h"
-#include "logical/in_order.h"
 #include "session/send_parts.h"
 #include "tables/table.h"
+#include "writeset/extra_rows.h"
+#include "writeset/in_order.h"
+#include "writeset/kept_values.h"
 #include "writeset/keyless.h"
 
 void
@@ -65,9 +66,8 @@ paxos_in_order_fetch(Relation rel, int table, const PaxosOrderedChange *change,
 	return true;
 }
 
-Size
-paxos_in_order_put_key(PaxosSetRow *out, const PaxosCaptureTable *table, TupleTableSlot *row,
-					   FmgrInfo *outputs)
+static Size
+put_key(PaxosSetRow *out, const PaxosCaptureTable *table, TupleTableSlot *row, FmgrInfo *outputs)
 {
 	Size bytes = 0;
 
@@ -93,9 +93,10 @@ name_of(const TupleTableSlot *version)
 		   ItemPointerGetOffsetNumber(&version->tts_tid);
 }
 
-Size
-paxos_in_order_put_versions(PaxosSetRow *out, Relation rel, int table, HTAB *created,
-							TupleTableSlot *before, TupleTableSlot *after)
+/* Without a primary key: names those of the versions that the step both creates and removes. */
+static Size
+put_versions(PaxosSetRow *out, Relation rel, int table, HTAB *created, TupleTableSlot *before,
+			 TupleTableSlot *after)
 {
 	if (!TTS_EMPTY(before) && paxos_keyless_was_created(created, table, &before->tts_tid))
 		out->old_version = name_of(before);
@@ -104,11 +105,33 @@ paxos_in_order_put_versions(PaxosSetRow *out, Relation rel, int table, HTAB *cre
 	return out->old_version != 0 || out->new_version != 0 ? 2 * sizeof(uint64) : 0;
 }
 
-PaxosRowFate
-paxos_in_order_fate(TupleTableSlot *before)
+static PaxosRowFate
+fate_of(TupleTableSlot *before)
 {
 	return HeapTupleHeaderIndicatesMovedPartitions(
 			   ExecFetchSlotHeapTuple(before, false, NULL)->t_data)
 			   ? PAXOS_FATE_NEW_PARTITION
 			   : PAXOS_FATE_DELETED;
+}
+
+Size
+paxos_in_order_describe(PaxosSetRow *out, PaxosOpenTable *o, const PaxosCaptureTable *t, int table,
+						HTAB *created)
+{
+	bool inserts = TTS_EMPTY(o->former);
+	Size bytes = PAXOS_PART_ROW_BYTES;
+
+	*out = (PaxosSetRow){.what = TTS_EMPTY(o->row) ? PAXOS_ROW_GONE : PAXOS_ROW_PRESENT};
+	if (o->pk != NULL)
+		bytes += put_key(out, t, inserts ? o->row : o->former, o->output);
+	else
+		bytes += put_versions(out, o->rel, table, created, o->former, o->row);
+	if (o->pk == NULL && !inserts)
+		bytes += paxos_keyless_put_key(out, t, o->former, o->output, o->checked);
+	if (out->what == PAXOS_ROW_GONE)
+		out->fate = fate_of(o->former);
+	else
+		bytes += paxos_part_put_row(out, o->rel, o->row, o->output, o->parsed,
+									inserts ? NULL : paxos_kept_by_update(o->former, o->row));
+	return bytes;
 }

@@ -1,9 +1,9 @@
 /*
  * lease_keys.h
- *	  The keys of leases and locks in a write set (leases/lease_keys.c).
+ *	  The keys of leases and locks in a write set (writeset/lease_keys.c).
  */
-#ifndef PAXOS_LEASES_LEASE_KEYS_H
-#define PAXOS_LEASES_LEASE_KEYS_H
+#ifndef PAXOS_WRITESET_LEASE_KEYS_H
+#define PAXOS_WRITESET_LEASE_KEYS_H
 
 #include "command/command.h"
 #include "nodes/pg_list.h"
@@ -20,4 +20,4 @@ extern List *paxos_lease_keys_note(List *noted, uint64 key, PaxosHold hold);
 /* Puts them into a set whose keys are in its parts.  Returns false if they are too many, or raises 54000 for paxos.lock. */
 extern bool paxos_lease_keys_put(PaxosWriteSet *set, int64 table_id, const List *noted);
 
-#endif /* PAXOS_LEASES_LEASE_KEYS_H */
+#endif /* PAXOS_WRITESET_LEASE_KEYS_H */

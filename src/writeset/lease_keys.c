@@ -16,9 +16,9 @@
 
 #include "access/table.h"
 
-#include "leases/lease_keys.h"
 #include "tables/row_key.h"
 #include "tables/table.h"
+#include "writeset/lease_keys.h"
 
 #define MAX_KEYS 256
 

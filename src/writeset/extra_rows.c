@@ -13,8 +13,8 @@
 #include "access/xact.h"
 #include "utils/memutils.h"
 
-#include "logical/extra_rows.h"
 #include "values/row_size.h"
+#include "writeset/extra_rows.h"
 
 typedef struct ExtraRow
 {

@@ -1,13 +1,11 @@
 /*
  * in_order.h
- *	  A write set that has each change, for logical decoding (logical/in_order.c).
+ *	  A write set that has each change, for logical decoding (writeset/in_order.c).
  */
-#ifndef PAXOS_LOGICAL_IN_ORDER_H
-#define PAXOS_LOGICAL_IN_ORDER_H
+#ifndef PAXOS_WRITESET_IN_ORDER_H
+#define PAXOS_WRITESET_IN_ORDER_H
 
-#include "fmgr.h"
-
-#include "writeset/capture.h"
+#include "writeset/describe.h"
 
 /* The bytes of a captured change with PAXOS_CAPTURED_IN_ORDER. */
 typedef struct PaxosOrderedChange
@@ -27,15 +25,8 @@ extern bool paxos_in_order(const PaxosCaptureTable *table);
 extern bool paxos_in_order_fetch(Relation rel, int table, const PaxosOrderedChange *change,
 								 TupleTableSlot *before, TupleTableSlot *after);
 
-/* The primary key of the row.  Returns the bytes that it takes. */
-extern Size paxos_in_order_put_key(PaxosSetRow *out, const PaxosCaptureTable *table,
-								   TupleTableSlot *row, FmgrInfo *outputs);
+/* Describes the change whose versions are in o->former and o->row, and returns its bytes.  'created' is paxos_keyless_versions(). */
+extern Size paxos_in_order_describe(PaxosSetRow *out, PaxosOpenTable *o, const PaxosCaptureTable *t,
+									int table, HTAB *created);
 
-/* Without a primary key: names those of the versions that the step both creates and removes.  'created' is paxos_keyless_versions(). */
-extern Size paxos_in_order_put_versions(PaxosSetRow *out, Relation rel, int table, HTAB *created,
-										TupleTableSlot *before, TupleTableSlot *after);
-
-/* Of a row that the change deletes. */
-extern PaxosRowFate paxos_in_order_fate(TupleTableSlot *before);
-
-#endif /* PAXOS_LOGICAL_IN_ORDER_H */
+#endif /* PAXOS_WRITESET_IN_ORDER_H */

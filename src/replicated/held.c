@@ -35,12 +35,12 @@
 #include "base/compat.h"
 #include "base/shmem.h"
 #include "command/command.h"
+#include "replicated/held.h"
 #include "replicated/parts.h"
 #include "replicated/watermark.h"
 #include "session/doomed.h"
 #include "session/send_parts.h"
 #include "session/wait_state.h"
-#include "table_locks/held.h"
 
 /* The learner's word; HELD_US in replicated/parts.c is a few of them. */
 #define KEEP_US UINT64CONST(10000000)

@@ -1,9 +1,9 @@
 /*
  * held.h
- *	  Tables that a transaction on one node keeps the others away from (table_locks/held.c).
+ *	  Tables that a transaction on one node keeps the others away from (replicated/held.c).
  */
-#ifndef PAXOS_TABLE_LOCKS_HELD_H
-#define PAXOS_TABLE_LOCKS_HELD_H
+#ifndef PAXOS_REPLICATED_HELD_H
+#define PAXOS_REPLICATED_HELD_H
 
 #include "command/command.h"
 #include "replicated/watermark.h"
@@ -34,4 +34,4 @@ extern void paxos_held_publish(const PaxosReplicated *r);
 /* Say now and then that this node's transactions live.  True: there are some. */
 extern bool paxos_held_look(const PaxosReplicated *r);
 
-#endif /* PAXOS_TABLE_LOCKS_HELD_H */
+#endif /* PAXOS_REPLICATED_HELD_H */

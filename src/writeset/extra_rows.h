@@ -1,9 +1,9 @@
 /*
  * extra_rows.h
- *	  The rows of a write set that belong to no table (logical/extra_rows.c).
+ *	  The rows of a write set that belong to no table (writeset/extra_rows.c).
  */
-#ifndef PAXOS_LOGICAL_EXTRA_ROWS_H
-#define PAXOS_LOGICAL_EXTRA_ROWS_H
+#ifndef PAXOS_WRITESET_EXTRA_ROWS_H
+#define PAXOS_WRITESET_EXTRA_ROWS_H
 
 #include "command/command.h"
 
@@ -30,4 +30,4 @@ extern const PaxosSetRow *paxos_extra_row_take(uint64 before, Size *bytes);
 extern void paxos_extra_rows_at_rollback(SubTransactionId ended);
 extern void paxos_extra_rows_forget(void);
 
-#endif /* PAXOS_LOGICAL_EXTRA_ROWS_H */
+#endif /* PAXOS_WRITESET_EXTRA_ROWS_H */

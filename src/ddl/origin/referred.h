@@ -3,8 +3,8 @@
  *	  Before a transaction with definitions is proposed: is all that they refer to still as it was when
  *	  they were made?
  */
-#ifndef PAXOS_WRITESET_REFERRED_H
-#define PAXOS_WRITESET_REFERRED_H
+#ifndef PAXOS_DDL_ORIGIN_REFERRED_H
+#define PAXOS_DDL_ORIGIN_REFERRED_H
 
 #include "writeset/capture.h"
 
@@ -12,7 +12,7 @@
  * Error if what its definitions refer to has been changed by others since: no other node would carry
  * them out.  To be called behind the look at the base (ddl/origin/transaction.c).
  */
-extern void paxos_define_check(const PaxosCapture *set);
+extern void paxos_define_check(void);
 
 /* A part of that check, for the tables of altered types.  Also before each further step, which could hide such a table. */
 extern void paxos_define_check_types(const PaxosCapture *set);
@@ -26,4 +26,4 @@ extern void paxos_define_depends_on_all(px_slot defined);
 /* The number of the last committed change that can affect what a step of DDL means. */
 extern int64 paxos_step_last_change(const PaxosCaptureStep *step);
 
-#endif /* PAXOS_WRITESET_REFERRED_H */
+#endif /* PAXOS_DDL_ORIGIN_REFERRED_H */

@@ -19,6 +19,7 @@
 #include "ddl/bindings/loadable.h"
 #include "ddl/bindings/resolution.h"
 #include "ddl/catalog/object_use.h"
+#include "ddl/origin/referred.h"
 #include "gate/index_code.h"
 #include "privileges/step_role.h"
 #include "replicated/turn.h"
@@ -27,7 +28,6 @@
 #include "tables/object.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
-#include "writeset/referred.h"
 
 /* The last DDL that this node had applied when that transaction came to depend on all definitions. */
 static px_slot all_as_of = 0;
@@ -156,8 +156,8 @@ paxos_define_check_types(const PaxosCapture *set)
 	}
 }
 
-void
-paxos_define_check(const PaxosCapture *set)
+static void
+check_steps(const PaxosCapture *set)
 {
 	Referred *all;
 	int room = 0;
@@ -198,6 +198,15 @@ paxos_define_check(const PaxosCapture *set)
 	if (changed || !paxos_loadable_still() || paxos_code_changed_concurrently())
 		report_conflict();
 	paxos_define_check_types(set);
+}
+
+void
+paxos_define_check(void)
+{
+	const PaxosCapture *set = paxos_capture_current();
+
+	if (set->n_steps > 0)
+		check_steps(set);
 }
 
 int64
