@@ -1,7 +1,7 @@
 /*
  * query.c
  *	  Queries that change or lock rows of consensus tables: announced to the write set of their
- *	  transaction (writeset/capture.c) when they begin to run.
+ *	  transaction (writeset/announce.c) when they begin to run.
  *
  * Refused is what would call a function that writes once for each column of its result.
  *

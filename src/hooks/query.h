@@ -1,7 +1,7 @@
 /*
  * query.h
  *	  Queries that change or lock rows of consensus tables: announced to the write set of their
- *	  transaction (writeset/capture.c) when they begin to run.
+ *	  transaction (writeset/announce.c) when they begin to run.
  */
 #ifndef PAXOS_HOOKS_QUERY_H
 #define PAXOS_HOOKS_QUERY_H

@@ -36,7 +36,7 @@ const PaxosSetFeature paxos_set_features[] = {
 	{.before_attempt = paxos_row_locks_confirm},
 
 	/* NOTIFY */
-	{.needs_set = paxos_notified_alone,
+	{.before_commit = paxos_notified_alone,
 	 .before_assembly = paxos_notify_before_assembly,
 	 .put = paxos_notified_put,
 	 .before_attempt = paxos_notify_look,

@@ -209,7 +209,7 @@ lock_row(ItemPointerData tid)
 }
 
 void
-paxos_fence_take(void)
+paxos_fence_take(bool *needs_set)
 {
 	PaxosPlace place;
 

@@ -18,7 +18,7 @@ extern void paxos_assign_fence(const char *newval, void *extra);
  * Before a transaction's write set is proposed, or found not to be there: if the transaction has
  * changed anything, it depends on the lock from here on.  55P03 if that is not held.
  */
-extern void paxos_fence_take(void);
+extern void paxos_fence_take(bool *needs_set);
 
 /* After that: makes the set conflict with the end of the lease that holds the lock. */
 extern void paxos_fence_put(PaxosPartRows *rows);

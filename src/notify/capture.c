@@ -122,10 +122,10 @@ paxos_notified(const char *channel, const char *payload)
 	said_bytes += bytes_of(&n);
 }
 
-bool
-paxos_notified_alone(void)
+void
+paxos_notified_alone(bool *needs_set)
 {
-	return paxos_notify_always && n_said > 0 && !paxos_witness && paxos_member_here();
+	*needs_set |= paxos_notify_always && n_said > 0 && !paxos_witness && paxos_member_here();
 }
 
 bool

@@ -16,7 +16,7 @@ extern void paxos_notified(const char *channel, const char *payload);
 extern void paxos_notified_put(PaxosPartRows *rows);
 
 /* Does paxos.notify_always ask that they are proposed, even without a change of a consensus table? */
-extern bool paxos_notified_alone(void);
+extern void paxos_notified_alone(bool *needs_set);
 
 /*
  * Can the log do without this transaction, and listeners here hear all of it from the process "paxos

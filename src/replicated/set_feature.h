@@ -17,11 +17,8 @@ typedef struct PaxosSetFeature
 	/* At the first change: must the set have each change, instead of the net effect? */
 	bool (*needs_order)(void);
 
-	/* Before it is known whether there is a set to propose.  May lock rows. */
-	void (*before_commit)(void);
-
-	/* Is the transaction to be proposed although it has changed no table? */
-	bool (*needs_set)(void);
+	/* In every transaction.  May lock rows, or set '*needs_set' to have it proposed although it has changed no table. */
+	void (*before_commit)(bool *needs_set);
 
 	/* May add steps.  Clears '*may_leave' if the set does not say all that the transaction has done. */
 	void (*before_assembly)(bool *may_leave);

@@ -10,7 +10,7 @@
  * A row is locked in the mode that the learners of other nodes will need.  That is PostgreSQL's own, except that
  * a change of any column of a unique index takes FOR UPDATE, even if the index is partial or on an expression.
  *
- * After the heap has changed a row, the change is reported for the write set (writeset/capture.c).  An AFTER trigger
+ * After the heap has changed a row, the change is reported for the write set (writeset/changed_rows.c).  An AFTER trigger
  * would need memory for each row until the statement ends.
  *
  * State: the relation whose index is being built, and whether the transaction has used ON CONFLICT DO NOTHING.

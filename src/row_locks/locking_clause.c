@@ -2,7 +2,7 @@
  * locking_clause.c
  *	  SELECT ... FOR UPDATE, NO KEY UPDATE, SHARE and KEY SHARE on consensus tables: which
  *	  rows a statement has locked becomes part of the transaction's write set
- *	  (writeset/capture.c, replicated/window.c; protocol.md § 6).
+ *	  (writeset/changed_rows.c, replicated/window.c; protocol.md § 6).
  *
  * PostgreSQL locks the row on this node.  What the others must hear is which rows: so
  * the plan's LockRows nodes are watched.  What such a node hands on it has

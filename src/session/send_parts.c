@@ -1,7 +1,7 @@
 /*
  * send_parts.c
  *	  Rows on their way into the log, in parts, where a session sends them: those of a write
- *	  set (writeset/propose.c), and those of a table that becomes a consensus table
+ *	  set (writeset/assemble.c), and those of a table that becomes a consensus table
  *	  (convert/become.c).
  *
  * Owns: how a row is described; how much of them is held in memory before it is sent.  Not

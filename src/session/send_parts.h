@@ -1,7 +1,7 @@
 /*
  * send_parts.h
  *	  Rows on their way into the log, in parts, where a session sends them: those of a write
- *	  set (writeset/propose.c), and those of a table that becomes a consensus table
+ *	  set (writeset/assemble.c), and those of a table that becomes a consensus table
  *	  (convert/become.c).
  */
 #ifndef PAXOS_SESSION_SEND_PARTS_H

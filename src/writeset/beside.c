@@ -2,7 +2,7 @@
  * beside.c
  *	  Statements of this node alone beside changes of consensus tables.
  *
- * A transaction changes consensus tables or others, not both (writeset/capture.c).  A statement counts
+ * A transaction changes consensus tables or others, not both (writeset/announce.c).  A statement counts
  * when it has succeeded, so that PostgreSQL's errors come first: what it names may not exist.  Two kinds need more:
  *
  *	- Migrations begin with CREATE EXTENSION IF NOT EXISTS, CREATE SCHEMA IF NOT EXISTS, DROP

@@ -2,7 +2,7 @@
  * foreign.c
  *	  Statements that change foreign tables: a transaction with one of them has no write set.
  *
- * Owns: noticing them.  What follows is paxos_writeset_foreign()'s (writeset/capture.c).
+ * Owns: noticing them.  What follows is paxos_writeset_foreign()'s (writeset/announce.c).
  *
  * postgres_fdw, and others like it, commit on the other server in a callback of
  * XACT_EVENT_PRE_COMMIT.  They register it when they are first used, so it runs before ours: the

@@ -401,18 +401,21 @@ paxos_writeset_pending(void)
 	return to_be_proposed(paxos_capture_current());
 }
 
-static void
+/* Returns whether a feature needs a set in any case. */
+static bool
 let_features_join(void)
 {
+	bool needed = false;
+
 	PAXOS_EACH_FEATURE (f, before_commit)
-		f->before_commit();
+		f->before_commit(&needed);
+	return needed;
 }
 
 /* Returns false if there is nothing to propose. */
 static bool
 propose_changes(bool repeatable)
 {
-	let_features_join();
 	if (!paxos_writeset_pending())
 		return false;
 	paxos_beside_commit();
@@ -423,6 +426,7 @@ propose_changes(bool repeatable)
 bool
 paxos_writeset_certify(void)
 {
+	(void) let_features_join();
 	return propose_changes(true);
 }
 
@@ -440,17 +444,14 @@ paxos_writeset_begin_anew(void)
  * local table either.  Otherwise they are about rows that other nodes do not have.
  */
 static void
-propose_notifications(void)
+propose_notifications(bool needed)
 {
 	PaxosExtraRowNeed need = paxos_extra_rows_need();
-	bool needed = need != PAXOS_EXTRA_NEVER;
 	PaxosCapture *set = paxos_capture_current();
 
 	if (set != NULL)
 		paxos_capture_close_files(set);
-	PAXOS_EACH_FEATURE (f, needs_set)
-		needed = needed || f->needs_set();
-	if (!needed)
+	if (!needed && need == PAXOS_EXTRA_NEVER)
 		return;
 	if (need != PAXOS_EXTRA_ALWAYS && paxos_commit_changed_by_functions())
 		return;
@@ -467,10 +468,13 @@ paxos_writeset_before_commit(void)
 
 	if (!paxos_commit_begun())
 	{
+		bool needed;
+
 		if (has_actions)
 			paxos_on_commit_run();
+		needed = let_features_join();
 		if (!propose_changes(false))
-			propose_notifications();
+			propose_notifications(needed);
 	}
 	if (has_actions)
 		paxos_on_commit_done();
@@ -479,7 +483,7 @@ paxos_writeset_before_commit(void)
 void
 paxos_writeset_before_prepare(void)
 {
-	let_features_join();
+	(void) let_features_join();
 	if (paxos_capture_current() != NULL)
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("cannot PREPARE a transaction that has used consensus tables")));

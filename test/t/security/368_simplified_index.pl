@@ -1,5 +1,5 @@
 # Simplifying the expressions of an index parses its functions.  That runs no user's function as the role that commits, or
-# that alters the table (src/writeset/capture.c, src/tables/composite.c, src/gate/function_rules.c).
+# that alters the table (src/writeset/announce.c, src/tables/composite.c, src/gate/function_rules.c).
 use strict;
 use warnings;
 use PaxosCluster;

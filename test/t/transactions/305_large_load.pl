@@ -1,5 +1,5 @@
 # A load of more new rows than a transaction keeps in memory: from some row on they are captured straight into
-# files (writeset/capture.c).  The set must have all that it would have otherwise.
+# files (writeset/changed_rows.c).  The set must have all that it would have otherwise.
 #
 # Fails without each of these:
 #	the keys of such rows are captured ("the set depends on every key")
