@@ -32,6 +32,7 @@
 
 #include "base/compat.h"
 #include "base/error.h"
+#include "base/flag.h"
 #include "base/settings.h"
 #include "base/stand_aside.h"
 #include "large_objects/catalog.h"
@@ -253,10 +254,12 @@ paxos_pages_next(PaxosPageScan *pages)
 	return true;
 }
 
+bool paxos_ending_own_page_scan = false;
+
 void
 paxos_pages_end(PaxosPageScan *pages)
 {
-	systable_endscan_ordered(pages->scan);
+	PAXOS_WITH_FLAG(paxos_ending_own_page_scan, true, systable_endscan_ordered(pages->scan));
 	index_close(pages->index, AccessShareLock);
 	table_close(pages->rel, AccessShareLock);
 }

@@ -55,6 +55,7 @@ typedef struct PaxosPageScan
 extern PaxosPageScan paxos_pages_begin(Oid object, int32 first, int32 last, Snapshot snapshot);
 extern bool paxos_pages_next(PaxosPageScan *pages);
 extern void paxos_pages_end(PaxosPageScan *pages);
+extern bool paxos_ending_own_page_scan; /* within that function */
 
 /* Has this command of the current transaction created the row version; or removed it? */
 extern bool paxos_page_created_by(HeapTuple page, CommandId command);

@@ -93,17 +93,28 @@ capture_write(Oid object, int32 first, Snapshot before)
 			object, first, Max(last, last_changed(object, first, before, paxos_page_removed_by)));
 }
 
-/* Our own scans have three keys. */
+/* The value with which the scan compares a column of the index, or 'otherwise'. */
+static Datum
+bound_of(IndexScanDesc scan, AttrNumber column, Oid comparison, Datum otherwise)
+{
+	for (int i = 0; i < scan->numberOfKeys; i++)
+	{
+		if (scan->keyData[i].sk_attno == column && scan->keyData[i].sk_func.fn_oid == comparison)
+			return scan->keyData[i].sk_argument;
+	}
+	return otherwise;
+}
+
+/* Nothing says whether the scan belongs to a write, so the pages are asked. */
 static void
 end_scan(IndexScanDesc scan)
 {
-	const ScanKeyData *keys = scan->keyData;
+	Oid object = DatumGetObjectId(bound_of(scan, 1, F_OIDEQ, ObjectIdGetDatum(InvalidOid)));
 
 	next_end_scan(scan);
-	if (scan->numberOfKeys == 2 && indexes[0].rel != NULL && scan->heapRelation != NULL &&
-		TransactionIdIsValid(GetCurrentTransactionIdIfAny()) && keys[0].sk_func.fn_oid == F_OIDEQ &&
-		keys[1].sk_func.fn_oid == F_INT4GE)
-		capture_write(DatumGetObjectId(keys[0].sk_argument), DatumGetInt32(keys[1].sk_argument),
+	if (!paxos_ending_own_page_scan && OidIsValid(object) && indexes[0].rel != NULL &&
+		scan->heapRelation != NULL && TransactionIdIsValid(GetCurrentTransactionIdIfAny()))
+		capture_write(object, DatumGetInt32(bound_of(scan, 2, F_INT4GE, Int32GetDatum(0))),
 					  scan->xs_snapshot);
 }
 

@@ -571,21 +571,23 @@ paxos_table_handler(PG_FUNCTION_ARGS)
 	PG_RETURN_POINTER(&routine);
 }
 
-/* The queries of functions still see the rows.  Their slots belong to an executor, unlike those of DDL. */
+static bool (*sees_hidden_rows)(void) = NULL;
+
 static bool
-next_row_for_query(TableScanDesc scan, ScanDirection direction, TupleTableSlot *row)
+next_row_unless_hidden(TableScanDesc scan, ScanDirection direction, TupleTableSlot *row)
 {
-	if (strcmp(row->tts_mcxt->name, "ExecutorState") == 0)
+	if (sees_hidden_rows())
 		return heap->scan_getnextslot(scan, direction, row);
 	ExecClearTuple(row);
 	return false;
 }
 
 void
-paxos_hide_rows(bool hide)
+paxos_hide_rows(bool (*unless)(void))
 {
 	if (heap == NULL)
 		(void) DirectFunctionCall1(paxos_table_handler, (Datum) 0);
-	paxos_rows_are_hidden = hide;
-	routine.scan_getnextslot = hide ? next_row_for_query : heap->scan_getnextslot;
+	sees_hidden_rows = unless;
+	paxos_rows_are_hidden = unless != NULL;
+	routine.scan_getnextslot = unless != NULL ? next_row_unless_hidden : heap->scan_getnextslot;
 }

@@ -47,9 +47,9 @@ extern void paxos_row_locks_note_statement(const PlannedStmt *stmt);
 /* New consensus tables get no TOAST table (ddl/trial/scratch_storage.c). */
 extern bool paxos_without_toast;
 
-/* To DDL, consensus tables seem to be empty (ddl/trial/scratch_storage.c). */
+/* Consensus tables seem to be empty, except while 'unless' says otherwise (ddl/trial/scratch_storage.c).  NULL ends this. */
 extern bool paxos_rows_are_hidden;
-extern void paxos_hide_rows(bool hide);
+extern void paxos_hide_rows(bool (*unless)(void));
 
 /* The number of rows that an index build reports then. */
 extern double paxos_hidden_build(struct IndexInfo *info);

@@ -116,6 +116,12 @@ report_if_committed(MemoryContext context)
 			 errdetail("The command is not undone.  Its result is lost.")));
 }
 
+int
+paxos_executor_depth(void)
+{
+	return executor_depth;
+}
+
 void
 paxos_alone_run(PaxosExecutorCall *e)
 {

@@ -25,6 +25,9 @@ extern bool paxos_runs_alone(PlannedStmt *plan);
 /* Before it runs: is it the only plan of the statement that the client has sent, in a transaction block or not? */
 extern bool paxos_is_clients_only_plan(const PlannedStmt *plan);
 
+/* How many queries are running, one within the other. */
+extern int paxos_executor_depth(void);
+
 /* The name of the prepared statement, if the client has sent EXECUTE; else NULL. */
 extern const char *paxos_alone_prepared_name(void);
 

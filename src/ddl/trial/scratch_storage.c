@@ -18,8 +18,10 @@
 #include "ddl/trial/scratch_storage.h"
 #include "indexes/build.h"
 #include "row_locks/access_method.h"
+#include "writeset/alone.h"
 
 static bool active = false;
+static int depth_of_statement = 0;
 
 /* PostgreSQL checks and stores the parameters of a TOAST table only if there is one. */
 static bool
@@ -39,11 +41,18 @@ has_storage_parameters(const Node *stmt)
 	return false;
 }
 
+/* The queries of the functions that a statement calls see the rows. */
+static bool
+runs_query(void)
+{
+	return paxos_executor_depth() > depth_of_statement;
+}
+
 static void
 end_trial(void *arg)
 {
 	active = paxos_without_toast = false;
-	paxos_hide_rows(false);
+	paxos_hide_rows(NULL);
 	paxos_index_builds_end();
 }
 
@@ -58,7 +67,8 @@ paxos_scratch_storage_begin(const Node *stmt)
 	callback->func = end_trial;
 	MemoryContextRegisterResetCallback(CurTransactionContext, callback);
 	paxos_index_builds_begin();
-	paxos_hide_rows(true);
+	depth_of_statement = paxos_executor_depth();
+	paxos_hide_rows(runs_query);
 
 	/* Parallel workers would see the rows. */
 	(void) set_config_option("max_parallel_maintenance_workers", "0", PGC_USERSET, PGC_S_SESSION,

@@ -34,6 +34,10 @@ sub computed
 	return $follower->sql("ALTER TABLE t ADD c$columns text DEFAULT stable(\$\$$query\$\$);\nSELECT c$columns FROM t", user => 'eve');
 }
 
+is(computed('SELECT count(*) FROM setting'), 1, 'a query sees the rows that are hidden from the trial');
+is($follower->sql(q{BEGIN; ALTER TABLE setting ADD CHECK (value >= 0); SELECT pg_stat_get_xact_tuples_returned('setting'::regclass); ROLLBACK}),
+	1, 'which itself scans none');
+
 my $holder = $leader->session;
 $holder->query('SELECT pg_advisory_lock(42)');
 is(computed($_), 'false', "$_: a lock that is held on another node is not granted") for 'SELECT take()', 'CALL pass(pg_try_advisory_xact_lock(42))';
