@@ -36,6 +36,7 @@ lint:
 	scripts/lint
 	scripts/layers
 	scripts/linters
+	scripts/check-calls
 	scripts/check-errors
 	scripts/check-links
 format:

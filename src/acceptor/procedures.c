@@ -285,7 +285,7 @@ paxos_sql_prepare(PG_FUNCTION_ARGS)
 	paxos_trace_message("prepare", from, m.ballot, m.stream, m.w,
 						paxos_staged.reply.promise.refusal);
 
-	/* No read lease is granted beside a member of release 1.2. */
+	/* Release 1.3 uses the version before read leases until it has heard all members. */
 	if (PG_GETARG_INT32(1) < PAXOS_VERSION_1_3)
 		paxos_staged.reply.promise.leases = (px_leases){0};
 	old = MemoryContextSwitchTo(caller);

@@ -119,3 +119,20 @@ paxos_worker_heed(void)
 		ProcessConfigFile(PGC_SIGHUP);
 	}
 }
+
+bool
+paxos_worker_launch(const char *name, const char *function)
+{
+	BackgroundWorker worker = {.bgw_flags =
+								   BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,
+							   .bgw_start_time = BgWorkerStart_RecoveryFinished,
+							   .bgw_restart_time = BGW_NEVER_RESTART,
+							   .bgw_main_arg = Int32GetDatum(paxos_cluster)};
+
+	strlcpy(worker.bgw_library_name, MyBgworkerEntry->bgw_library_name,
+			sizeof(worker.bgw_library_name));
+	strlcpy(worker.bgw_function_name, function, sizeof(worker.bgw_function_name));
+	strlcpy(worker.bgw_type, name, sizeof(worker.bgw_type));
+	strlcpy(worker.bgw_name, name, sizeof(worker.bgw_name));
+	return RegisterDynamicBackgroundWorker(&worker, NULL);
+}

@@ -23,4 +23,7 @@ extern void paxos_worker_heed(void);
 /* After the session user has changed: shows it in pg_stat_activity. */
 extern void paxos_worker_report_user(void);
 
+/* From a worker: starts another for this cluster, whose number is its argument.  False if none is free. */
+extern bool paxos_worker_launch(const char *name, const char *function);
+
 #endif /* PAXOS_BASE_WORKER_H */

@@ -220,17 +220,7 @@ dry_run(PaxosConversion *conversion, const List *extensions)
 static List *
 extensions_to_convert(void)
 {
-	return paxos_database_can_replicate_all_kinds() && !paxos_database_replicates_all_kinds()
-			   ? paxos_extensions_to_convert()
-			   : NIL;
-}
-
-/* Is it replicated as far as a call can make it now? */
-static bool
-is_converted(void)
-{
-	return paxos_database_can_replicate_all_kinds() ? paxos_database_replicates_all_kinds()
-													: paxos_database_replicated();
+	return paxos_database_replicates_all_kinds() ? NIL : paxos_extensions_to_convert();
 }
 
 /* In a database that version 1.2 has replicated, it is not obvious what these are. */
@@ -477,8 +467,9 @@ paxos_convert_database(void)
 	uint64 version;
 
 	AcceptInvalidationMessages();
-	if (is_converted() || (paxos_database_replicated() && !paxos_has_extensions_to_convert() &&
-						   paxos_objects_to_convert() == NIL))
+	if (paxos_database_replicates_all_kinds() ||
+		(paxos_database_replicated() && !paxos_has_extensions_to_convert() &&
+		 paxos_objects_to_convert() == NIL))
 		return false;
 	conversion = begin_conversion(false);
 	version = paxos_schema_version();
@@ -487,7 +478,7 @@ paxos_convert_database(void)
 
 	enter_phase(PHASE_LOCKING);
 	conversion.objects = paxos_conversion_lock(false, extensions);
-	if (is_converted()) /* by a call whose locks this one has waited for */
+	if (paxos_database_replicates_all_kinds()) /* by a call whose locks this one has waited for */
 		return false;
 
 	/* The count tells of a first large object, which is created without DDL. */

@@ -4,7 +4,6 @@
  *
  * The list is made from all of PostgreSQL's catalogs of objects, so it also has the kinds that cannot be replicated.
  * It leaves out what is part of another object, what is temporary, and what an extension has brought.
- * Publications stay local as long as a member has version 1.2.
  *
  * No state.
  */
@@ -89,8 +88,6 @@ is_listed(const ObjectAddress *object)
 	int64 id;
 
 	if (object->classId == PublicationRelRelationId)
-		return !paxos_database_can_replicate_all_kinds();
-	if (object->classId == PublicationRelationId && !paxos_database_can_replicate_all_kinds())
 		return false;
 	if (!is_objectclass_supported(object->classId))
 		return true;

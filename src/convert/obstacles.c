@@ -269,11 +269,6 @@ check_object(void *arg)
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("%s cannot be replicated", getObjectDescription(address, false)),
 						errdetail("Objects of this kind are always local."), errhint("Drop it.")));
-	if (paxos_object_is_recent(address) && !paxos_database_can_replicate_all_kinds())
-		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("%s cannot be replicated", getObjectDescription(address, false)),
-						errdetail("Objects of this kind need version 1.3 on all members."),
-						errhint("Finish the upgrade first.")));
 	check_owning_view(address);
 	if (address->classId == RelationRelationId)
 		paxos_require_convertible(address->objectId, ERRCODE_FEATURE_NOT_SUPPORTED);

@@ -91,8 +91,7 @@ static const char *const changed_privileges_query =
 	" AND NOT EXISTS (SELECT FROM paxos.tables t WHERE (o.class, o.id) = ('pg_class'::regclass, t.relid))"
 	" AND (o.id < $1 OR EXISTS (SELECT FROM pg_depend d JOIN pg_extension e ON e.oid = refobjid"
 	"  WHERE (d.classid, d.objid, d.deptype) = (o.class, o.id, 'e') AND (extname = '" PAXOS_EXTENSION
-	"' OR $2"
-	"   OR (e.tableoid, e.oid) IN (SELECT classid, objid FROM paxos.object))))"
+	"' OR (e.tableoid, e.oid) IN (SELECT classid, objid FROM paxos.object))))"
 	" ORDER BY 1";
 
 #define OBJECTS_SHOWN 10
@@ -100,9 +99,8 @@ static const char *const changed_privileges_query =
 static void
 warn_of_local_privileges(void)
 {
-	Oid types[] = {OIDOID, BOOLOID};
-	Datum args[] = {ObjectIdGetDatum(FirstNormalObjectId),
-					BoolGetDatum(!paxos_database_can_replicate_all_kinds())};
+	Oid types[] = {OIDOID};
+	Datum args[] = {ObjectIdGetDatum(FirstNormalObjectId)};
 	List *objects = paxos_ddl_texts(changed_privileges_query, lengthof(args), types, args, NULL);
 	int n = list_length(objects);
 	StringInfoData detail;

@@ -15,7 +15,7 @@
  * lock that wait for each other to upgrade it, the second checks at once.
  *
  * That leaves the cycles that were closed by a wait that cannot be aborted.  Their victim has the smallest
- * deadlock_timeout and, of those, the latest wait.  Release 1.2 has only this second rule.
+ * deadlock_timeout and, of those, the latest wait.
  *
  * As in PostgreSQL, a cycle through a soft edge costs no transaction: that waiter overtakes its queue.
  * A cycle that lies within one node's lock manager is left to PostgreSQL, which would otherwise abort
@@ -128,7 +128,7 @@ time_of_check(const px_wait_vertex *vertex, const px_wait_edge *edges, uint32_t 
 
 void
 px_deadlock_begin(px_deadlock_search *search, px_wait_edge *edges, uint32_t n,
-				  px_wait_vertex *vertices, px_victim_rule rule)
+				  px_wait_vertex *vertices)
 {
 	uint32_t n_vertices = 0;
 
@@ -144,7 +144,7 @@ px_deadlock_begin(px_deadlock_search *search, px_wait_edge *edges, uint32_t n,
 		if (compare_eligibility(&edges[i], &vertex->rank) > 0)
 			vertex->rank = edges[i];
 	}
-	for (uint32_t v = 0; v < n_vertices && rule == PX_VICTIM_FIRST_TO_CHECK; v++)
+	for (uint32_t v = 0; v < n_vertices; v++)
 		vertices[v].checks_at = time_of_check(&vertices[v], edges, n);
 	qsort(vertices, n_vertices, sizeof(*vertices), compare_vertices);
 	for (uint32_t v = 0; v < n_vertices; v++)
@@ -159,8 +159,7 @@ px_deadlock_begin(px_deadlock_search *search, px_wait_edge *edges, uint32_t n,
 
 		edges[i].to = onward == NULL ? NONE : onward->from;
 	}
-	*search = (px_deadlock_search){
-		.edges = edges, .vertices = vertices, .n_vertices = n_vertices, .rule = rule};
+	*search = (px_deadlock_search){.edges = edges, .vertices = vertices, .n_vertices = n_vertices};
 }
 
 /* A cycle for a grant begins with a soft edge.  One for an abort has none. */
@@ -251,8 +250,7 @@ px_deadlock_next(px_deadlock_search *search, uint32_t *cycle)
 		uint32_t last;
 		uint32_t length;
 
-		if ((pass != PASS_GRANT && search->vertices[start].rank.timeout_ms == 0) ||
-			(pass == PASS_CHECK && search->rule == PX_VICTIM_LATEST))
+		if (pass != PASS_GRANT && search->vertices[start].rank.timeout_ms == 0)
 			continue;
 		last = find_cycle(search, start, pass);
 		if (last == NONE)

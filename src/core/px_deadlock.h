@@ -23,13 +23,6 @@ typedef struct px_wait_edge
 	uint32_t to;
 } px_wait_edge;
 
-/* All nodes must use the same. */
-typedef enum px_victim_rule
-{
-	PX_VICTIM_FIRST_TO_CHECK, /* as in PostgreSQL */
-	PX_VICTIM_LATEST          /* as in release 1.2 */
-} px_victim_rule;
-
 /* Private.  A vertex is a waiter. */
 typedef struct px_wait_vertex
 {
@@ -49,7 +42,6 @@ typedef struct px_deadlock_search
 	px_wait_vertex *vertices;
 	uint32_t n_vertices;
 	uint32_t step;
-	px_victim_rule rule;
 } px_deadlock_search;
 
 /*
@@ -61,7 +53,7 @@ extern uint32_t px_deadlock_confirm(px_wait_edge *edges, uint32_t n, px_wait_edg
 
 /* 'vertices' has room for n.  The edges are reordered; their order does not affect the victims. */
 extern void px_deadlock_begin(px_deadlock_search *search, px_wait_edge *edges, uint32_t n,
-							  px_wait_vertex *vertices, px_victim_rule rule);
+							  px_wait_vertex *vertices);
 
 /*
  * Stores the next cycle as indexes of its edges, and returns its length, or 0 at the end.  'cycle' has

@@ -371,10 +371,7 @@ inquire_or_grant(px_locks *l, px_lock_ref ref)
 	}
 	question = *px_lock_at(&l->table, about);
 	question.key = request->key;
-
-	/* A node that runs release 1.2 would reject the mode. */
-	question.modes =
-		(uint8_t) (px_lock_conflicting(request->modes) & (question.modes | ~PX_LOCK_DRAWN));
+	question.modes = px_lock_conflicting(request->modes);
 	question.slot = request->slot = ++l->last_probe;
 	if (question.node == l->self)
 		keep_inquiry(l, &question);

@@ -16,7 +16,7 @@
 #define PX_LOCK_NO_KEY_UPDATE 0x04
 #define PX_LOCK_UPDATE 0x08
 #define PX_LOCK_UNIQUE 0x10 /* adds a value to a unique index, or removes it */
-#define PX_LOCK_DRAWN 0x20 /* the same for a number that no other node draws.  Not in release 1.2 */
+#define PX_LOCK_DRAWN 0x20  /* the same for a number that no other node draws */
 #define PX_LOCK_ALL_MODES 0x3f
 
 typedef enum px_lock_scope

@@ -88,7 +88,7 @@ typedef struct px_proposer_params
 	uint32_t intake_bytes;       /* origin batches waiting at a leader, in all */
 	px_usec lease_us;            /* stickiness granted with each Accept, normally the
 								 * election timeout */
-	bool read_leases;            /* grant them?  Only if every member knows of them */
+	bool read_leases;            /* grant them? */
 	px_usec read_lease_us;       /* how long one lasts where round trips are short */
 	uint32_t drift_ppm;          /* taken off every read lease, for a holder's clock that runs
 								 * slower than another; parts per million */
@@ -118,9 +118,6 @@ extern void px_proposer_retime(px_proposer *p, px_usec heartbeat_us, px_usec ele
 
 /* Changes px_proposer_params.early, for the slots that are proposed from now on. */
 extern void px_proposer_allow_early(px_proposer *p, bool allowed);
-
-/* Changes px_proposer_params.read_leases.  Leases that are no longer allowed are recalled. */
-extern void px_proposer_allow_leases(px_proposer *p, bool allowed);
 
 /*
  * ---- events ----

@@ -1,7 +1,7 @@
 /*
  * px_proposer_int.h
  *	  The proposer's state, shared by the files that make it up and by
- *	  px_invariants.c and px_trace.c.  Nobody else includes this.
+ *	  px_trace.c and test/unit/px_invariants.c.  Nobody else includes this.
  *
  *	px_proposer.c	events in, actions out; roles and their legal changes
  *	px_election.c	pre-vote, catching up, candidacy, stepping down, hand-over

@@ -44,12 +44,6 @@
 /* After that it gets no lease for the time of so many. */
 #define BARRED_LEASES 40
 
-void
-px_proposer_allow_leases(px_proposer *p, bool allowed)
-{
-	p->params.read_leases = allowed;
-}
-
 static bool
 holds(const px_proposer *p, const px_peer *peer)
 {

@@ -27,7 +27,6 @@
 #include "base/digest.h"
 #include "base/secret_hash.h"
 #include "base/shmem.h"
-#include "base/version.h"
 #include "core/px_deadlock.h"
 #include "deadlocks/detector.h"
 #include "deadlocks/local_waits.h"
@@ -305,31 +304,6 @@ abort_wait(const PaxosLockWait *wait, const char *detail)
 		paxos_deadlock_choose(proc, wait->since, detail);
 }
 
-/*
- * Two nodes with different rules could each leave a cycle to the other.  The version in use would not do, because
- * nodes can differ about that of a member for as long as it is down.
- */
-static px_victim_rule
-victim_rule(void)
-{
-	px_node connected[PX_MAX_MEMBERS];
-	int n = 0;
-
-	LWLockAcquire(paxos_proposer_lock, LW_SHARED);
-	for (int i = 0; i < paxos_shared->n_peers; i++)
-	{
-		if (paxos_shared->peers[i].connected)
-			connected[n++] = paxos_shared->peers[i].node;
-	}
-	LWLockRelease(paxos_proposer_lock);
-	for (int i = 0; i < n; i++)
-	{
-		if (paxos_version_with(connected[i]) < PAXOS_VERSION_1_3)
-			return PX_VICTIM_LATEST;
-	}
-	return PX_VICTIM_FIRST_TO_CHECK;
-}
-
 /* Is it up to this node to break a cycle?  If the edges are confirmed, it does so. */
 static bool
 break_cycles(List *waits, Edges graph, bool confirmed)
@@ -340,8 +314,7 @@ break_cycles(List *waits, Edges graph, bool confirmed)
 	uint32 length;
 	bool found = false;
 
-	px_deadlock_begin(&search, graph.edges, graph.n, palloc_array(px_wait_vertex, graph.n),
-					  victim_rule());
+	px_deadlock_begin(&search, graph.edges, graph.n, palloc_array(px_wait_vertex, graph.n));
 	while ((length = px_deadlock_next(&search, cycle)) > 0)
 	{
 		const px_wait_edge *edge = &graph.edges[cycle[0]];

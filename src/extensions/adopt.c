@@ -136,7 +136,7 @@ local_extensions(void)
 bool
 paxos_has_extensions_to_convert(void)
 {
-	return paxos_database_can_replicate_all_kinds() && local_extensions() != NIL;
+	return local_extensions() != NIL;
 }
 
 /* CREATE OR REPLACE or IF NOT EXISTS can have made a member replicated.  A node that joins could then not run the script. */

@@ -126,23 +126,6 @@ paxos_extension_compare_main(Datum arg)
 	CommitTransactionCommand();
 }
 
-static bool
-start_worker(void)
-{
-	BackgroundWorker worker = {.bgw_flags =
-								   BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,
-							   .bgw_start_time = BgWorkerStart_RecoveryFinished,
-							   .bgw_restart_time = BGW_NEVER_RESTART,
-							   .bgw_main_arg = Int32GetDatum(paxos_cluster),
-							   .bgw_function_name = "paxos_extension_compare_main",
-							   .bgw_type = "paxos comparison",
-							   .bgw_name = "paxos comparison"};
-
-	strlcpy(worker.bgw_library_name, MyBgworkerEntry->bgw_library_name,
-			sizeof(worker.bgw_library_name));
-	return RegisterDynamicBackgroundWorker(&worker, NULL);
-}
-
 bool
 paxos_extensions_look(void)
 {
@@ -154,10 +137,11 @@ paxos_extensions_look(void)
 		(void) paxos_alarm_clear(PAXOS_ALARM_EXTENSION_TABLES, 0);
 		return false;
 	}
-	if (paxos_now_us() < due_at || !paxos_database_can_replicate_all_kinds())
+	if (paxos_now_us() < due_at)
 		return true;
 	due_at = paxos_now_us() + interval_us;
-	if (local_tables() == NIL || start_worker())
+	if (local_tables() == NIL ||
+		paxos_worker_launch("paxos comparison", "paxos_extension_compare_main"))
 		interval_us = Min(2 * interval_us, INTERVAL_US);
 	return true;
 }

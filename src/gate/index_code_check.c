@@ -27,7 +27,6 @@
 
 #include "base/error.h"
 #include "base/trial.h"
-#include "base/version.h"
 #include "ddl/bindings/reparse.h"
 #include "ddl/bindings/resolution.h"
 #include "ddl/bindings/simplified.h"
@@ -391,26 +390,6 @@ simplify(const PaxosCodeUser *user)
 	return simplified;
 }
 
-/* Version 1.2 has stricter rules, and would stop applying the log at the first call. */
-static void
-require_gate_on_all_nodes(const PaxosCodeUser *user)
-{
-	ListCell *lc;
-
-	foreach (lc, paxos_code_functions(user))
-	{
-		if (!paxos_function_is_compiled(lfirst_oid(lc)) &&
-			!paxos_version_reached(PAXOS_VERSION_1_3))
-			ereport(
-				ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("cannot create or change %s during an upgrade", paxos_code_describe(user)),
-				 errdetail("A member with version 1.2 might be unable to execute function %s.",
-						   format_procedure(lfirst_oid(lc))),
-				 errhint("Issue the statement on that member, or upgrade all members first.")));
-	}
-}
-
 void
 paxos_code_check(const PaxosCodeUser *user)
 {
@@ -424,7 +403,6 @@ paxos_code_check(const PaxosCodeUser *user)
 		(void) simplify(user);
 		return;
 	}
-	require_gate_on_all_nodes(user);
 	if (user->is_late)
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("%s would use a function that depends on a consensus table",

@@ -143,8 +143,7 @@ paxos_large_objects_before_rename(void)
 bool
 paxos_large_objects_convertible(void)
 {
-	return OidIsValid(paxos_internal_relid(PAXOS_LARGE_OBJECT_TABLE)) &&
-		   paxos_database_can_replicate_all_kinds();
+	return OidIsValid(paxos_internal_relid(PAXOS_LARGE_OBJECT_TABLE));
 }
 
 void

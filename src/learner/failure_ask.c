@@ -128,14 +128,13 @@ ask(px_node node, px_slot slot, int64 question)
 		lengthof(params), (const char *const *) params, paxos_connect_timeout_ms, &error);
 }
 
-/* An older build would take the request for an order. */
 bool
 paxos_report_interrupt(const PaxosFailureRecord *about, px_node node)
 {
 	PGresult *res;
 	bool interrupts;
 
-	if (paxos_version_with(node) < PAXOS_VERSION_1_3 || !connect_to(node))
+	if (!connect_to(node))
 		return false;
 	res = ask(node, about->slot, paxos_failure_interruption(about->command));
 	interrupts = res != NULL && PQntuples(res) == 1 && strcmp(PQgetvalue(res, 0, 0), "1") == 0;

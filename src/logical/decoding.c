@@ -21,7 +21,6 @@
 #include "storage/shmem.h"
 
 #include "base/clusters.h"
-#include "base/version.h"
 #include "logical/decoding.h"
 #include "session/mailbox.h"
 
@@ -80,8 +79,7 @@ current_answer(void)
 bool
 paxos_decoding_wanted(void)
 {
-	return (XLogLogicalInfoActive() || current_answer() == YES) &&
-		   paxos_version_in_use() >= PAXOS_VERSION_1_3;
+	return XLogLogicalInfoActive() || current_answer() == YES;
 }
 
 bool

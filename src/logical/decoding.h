@@ -7,7 +7,7 @@
 
 #include "core/px_base.h"
 
-/* Should this node's write sets be fit for logical decoding?  False while a member runs 1.2. */
+/* Should this node's write sets be fit for logical decoding? */
 extern bool paxos_decoding_wanted(void);
 
 /* Does this node have a logical slot in the current database? */

@@ -43,7 +43,6 @@
 #include "base/own_objects.h"
 #include "base/require.h"
 #include "base/stand_aside.h"
-#include "base/version.h"
 #include "ddl/origin/members.h"
 #include "hooks/database_defaults.h"
 #include "logical/progress.h"
@@ -89,13 +88,11 @@ require_members(void)
 {
 	if (members_are_ready)
 		return;
-	if (!OidIsValid(paxos_internal_relid(PAXOS_PROGRESS_TABLE)) ||
-		!paxos_version_reached(PAXOS_VERSION_1_3))
-		ereport(
-			ERROR,
-			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			 errmsg("a subscription to consensus tables requires version 1.3 of the extension"),
-			 errhint("Upgrade all members, and run ALTER EXTENSION paxos_ext UPDATE on each.")));
+	if (!OidIsValid(paxos_internal_relid(PAXOS_PROGRESS_TABLE)))
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("a subscription to consensus tables requires version 1.3 of the extension"),
+				 errhint("Run ALTER EXTENSION paxos_ext UPDATE on each member.")));
 	paxos_ddl_ask_for_own_table(PAXOS_PROGRESS_TABLE);
 	members_are_ready = true;
 }

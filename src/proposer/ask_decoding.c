@@ -11,7 +11,6 @@
 
 #include "access/xlog.h"
 
-#include "base/version.h"
 #include "logical/decoding.h"
 #include "proposer/ask_decoding.h"
 
@@ -19,7 +18,7 @@ static void
 report_to(PaxosPeer *peer)
 {
 	peer->reported_up = peer->up_at;
-	if (!peer->decodes && paxos_version_with(peer->node) >= PAXOS_VERSION_1_3)
+	if (!peer->decodes)
 		paxos_decoding_report(peer->node);
 }
 

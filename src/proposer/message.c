@@ -445,13 +445,10 @@ paxos_peer_send_accept(PaxosPeer *peer, const px_accept *m, px_usec now)
 	if (peer->takes_compact)
 	{
 		PaxosSender sender = {our_cluster, paxos_version_with(peer->node), our_node};
-		px_accept known = *m;
 
-		if (sender.version < PAXOS_VERSION_1_3)
-			known.leases = (px_leases){0};
-		leases_us = known.leases.us;
+		leases_us = m->leases.us;
 		resetStringInfo(&array_buf);
-		paxos_accept_write(&array_buf, &sender, &known);
+		paxos_accept_write(&array_buf, &sender, m);
 		p.n = 0;
 		p.bytes = MESSAGE_OVERHEAD_BYTES;
 		add_bytes(&p, array_buf.data, array_buf.len);

@@ -73,7 +73,6 @@
 #include "base/idle_node.h"
 #include "base/settings.h"
 #include "base/shmem.h"
-#include "base/version.h"
 #include "base/worker.h"
 #include "net/connection.h"
 #include "proposer/ask_decoding.h"
@@ -447,7 +446,6 @@ publish_status(PaxosLife *life)
 	leads = view.role >= PX_RECOVERING;
 
 	px_proposer_allow_early(life->core, leads && paxos_early_learning);
-	px_proposer_allow_leases(life->core, leads && paxos_version_in_use() >= PAXOS_VERSION_1_3);
 
 	LWLockAcquire(paxos_proposer_lock, LW_EXCLUSIVE);
 	paxos_shared->incarnation = life->incarnation;
@@ -760,6 +758,7 @@ begin_life(PaxosLife *life)
 	params.max_value_bytes = PX_MAX_VALUE_BYTES;
 	params.intake_bytes = INTAKE_BYTES;
 	params.lease_us = election_timeout_us();
+	params.read_leases = true;
 	params.read_lease_us = READ_LEASE_US;
 	params.drift_ppm = LEASE_DRIFT_PPM;
 

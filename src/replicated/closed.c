@@ -288,10 +288,10 @@ open_copy(pg_atomic_uint64 *mark)
 		pg_atomic_write_u64(mark, (uint64) GetCurrentTimestamp());
 }
 
-static void
-after_end(bool committed)
+void
+paxos_mark_at_end(bool committed)
 {
-	for (int i = 0; i < paxos_n_clusters; i++)
+	for (int i = 0; may_have_changed && i < paxos_n_clusters; i++)
 	{
 		if (committed && ending[i].effect == OPENS)
 			open_copy(&marks[i]);
@@ -309,11 +309,4 @@ paxos_mark_before_commit(bool prepares)
 		before_prepare();
 	else if (may_have_changed)
 		before_commit();
-}
-
-void
-paxos_mark_at_end(bool committed)
-{
-	if (may_have_changed)
-		after_end(committed);
 }

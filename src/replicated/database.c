@@ -29,7 +29,6 @@
 #include "base/own_scan.h"
 #include "base/settings.h"
 #include "base/shmem.h"
-#include "base/version.h"
 #include "core/px_table.h"
 #include "replicated/closed.h"
 #include "replicated/database.h"
@@ -103,15 +102,9 @@ paxos_database_replicates_all_kinds(void)
 }
 
 bool
-paxos_database_can_replicate_all_kinds(void)
-{
-	return paxos_version_reached(PAXOS_VERSION_1_3);
-}
-
-bool
 paxos_database_lacks_kinds(void)
 {
-	return current_rows() == 1 && paxos_database_can_replicate_all_kinds();
+	return current_rows() == 1;
 }
 
 bool
@@ -135,11 +128,9 @@ paxos_database_table(void)
 PaxosCommand
 paxos_database_command(bool replicated)
 {
-	char *turn_on = paxos_database_can_replicate_all_kinds() ? TURN_ON_ALL_KINDS : TURN_ON;
-
 	return (PaxosCommand){.kind = PAXOS_COMMAND_DDL,
 						  .u.ddl = {.kind = PAXOS_DDL_REPLICATE,
-									.sql = replicated ? turn_on : TURN_OFF,
+									.sql = replicated ? TURN_ON_ALL_KINDS : TURN_OFF,
 									.schema = "",
 									.owner = ""}};
 }

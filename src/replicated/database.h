@@ -24,9 +24,6 @@ extern bool paxos_database_replicated(void);
  */
 extern bool paxos_database_replicates_all_kinds(void);
 
-/* Would a call now have that effect?  It does once no member runs 1.2. */
-extern bool paxos_database_can_replicate_all_kinds(void);
-
 /* Is it replicated, and would repeating the call add those kinds? */
 extern bool paxos_database_lacks_kinds(void);
 

@@ -16,7 +16,6 @@
 #include "postgres.h"
 
 #include "access/table.h"
-#include "access/xact.h"
 #include "storage/shmem.h"
 
 #include "base/clusters.h"

@@ -106,18 +106,6 @@ want_row(PaxosRowLocks *wanted, PaxosLockKeys *keys, TupleTableSlot *row, uint8 
 		paxos_row_locks_add(wanted, paxos_lock_key_of_row(keys, row), mode);
 }
 
-/* In a request of its own: a transaction that waits for it must not hold the values that its holder may need next. */
-static void
-lock_common_key(const PaxosRowLocks *wanted, uint64 key)
-{
-	PaxosRowLocks common = {wanted->table_id, wanted->table_name};
-
-	if (key == 0)
-		return;
-	paxos_row_locks_add(&common, key, PX_LOCK_UNIQUE);
-	(void) paxos_row_locks_acquire(&common, LockWaitBlock);
-}
-
 /* The unique values that a change adds or removes.  Either row may be NULL. */
 static void
 want_values(PaxosRowLocks *wanted, PaxosLockKeys *keys, Relation rel, TupleTableSlot *before,
@@ -134,8 +122,6 @@ want_values(PaxosRowLocks *wanted, PaxosLockKeys *keys, Relation rel, TupleTable
 		new_key = after != NULL ? paxos_lock_key(keys, i, after) : 0;
 		if (old_key == new_key && paxos_lock_key_is_exact(keys, i))
 			continue;
-		if (old_key != 0 || new_key != 0)
-			lock_common_key(wanted, paxos_lock_key_common(keys, i));
 		if (old_key != 0)
 			paxos_row_locks_add(wanted, old_key, PX_LOCK_UNIQUE);
 		if (new_key != 0)

@@ -10,9 +10,6 @@
  * type or its operator class, or because an exclusion constraint does not compare it with =.  More rows then share a
  * key, which costs waits only.
  *
- * Release 1.2 leaves out all columns of an exclusion constraint.  While a member may run it, that *common key* is
- * locked as well.  The exact one is always locked, because nodes do not learn of the last upgrade at the same moment.
- *
  * State: what is known about the tables of the running transaction.
  */
 #include "postgres.h"
@@ -36,7 +33,6 @@
 #include "base/digest.h"
 #include "base/invalidation.h"
 #include "base/once.h"
-#include "base/version.h"
 #include "row_locks/lock_key.h"
 #include "tables/row_identity.h"
 #include "tables/row_key.h"
@@ -58,7 +54,6 @@ typedef struct KeyIndex
 	IndexInfo *info;
 	Evaluator *idle; /* or NULL */
 	bool deferrable;
-	bool needs_common_key;
 	int settings;       /* on which its expressions depend */
 	Bitmapset *columns; /* as paxos_key_columns() has them */
 	Bitmapset
@@ -193,11 +188,7 @@ describe_index(KeyIndex *k, Relation rel, Relation index)
 		if (info->ii_ExclusionOps == NULL)
 			k->type[i] = comparable_type(index, i, type);
 		else
-		{
 			k->type[i] = excluded_type(info->ii_ExclusionOps[i], index->rd_indcollation[i], type);
-			k->needs_common_key |=
-				OidIsValid(k->type[i]) && paxos_version_in_use() < PAXOS_VERSION_1_3;
-		}
 	}
 }
 
@@ -339,7 +330,7 @@ paxos_lock_key_is_drawn(const PaxosLockKeys *keys, int index, Relation rel, Tupl
 	for (int i = 0; i < k->info->ii_NumIndexKeyAttrs; i++)
 	{
 		if (is_drawn(rel, row, k->info->ii_IndexAttrNumbers[i], k->type[i]))
-			return paxos_version_in_use() >= PAXOS_VERSION_1_3;
+			return true;
 	}
 	return false;
 }
@@ -412,7 +403,6 @@ index_values(KeyIndex *k, TupleTableSlot *row, Datum *values, bool *isnull)
 	return indexed;
 }
 
-/* Without values, it is the common key. */
 static uint64
 key_of_values(const PaxosLockKeys *keys, const KeyIndex *k, const Datum *values, const bool *isnull)
 {
@@ -423,10 +413,10 @@ key_of_values(const PaxosLockKeys *keys, const KeyIndex *k, const Datum *values,
 		digest = paxos_digest_fold(digest, (uint64) i);
 	for (int i = 0; i < k->info->ii_NumIndexKeyAttrs; i++)
 	{
-		if (values != NULL && isnull[i] && !k->info->ii_NullsNotDistinct)
+		if (isnull[i] && !k->info->ii_NullsNotDistinct)
 			return 0;
 		digest = paxos_digest_fold(digest, (uint16) k->info->ii_IndexAttrNumbers[i]);
-		if (values != NULL && !isnull[i] && OidIsValid(k->type[i]))
+		if (!isnull[i] && OidIsValid(k->type[i]))
 			digest = fold_value(digest, k->type[i], values[i]);
 	}
 	return Max(digest, 1);
@@ -466,14 +456,6 @@ paxos_lock_key(PaxosLockKeys *keys, int index, TupleTableSlot *row)
 }
 
 uint64
-paxos_lock_key_common(const PaxosLockKeys *keys, int index)
-{
-	const KeyIndex *k = &keys->indexes[index];
-
-	return k->needs_common_key ? key_of_values(keys, k, NULL, NULL) : 0;
-}
-
-uint64
 paxos_lock_key_of_search(const PaxosLockKeys *keys, IndexScanDesc search)
 {
 	MemoryContext old = MemoryContextSwitchTo(per_key());
@@ -493,7 +475,7 @@ paxos_lock_key_of_search(const PaxosLockKeys *keys, IndexScanDesc search)
 			values[column] = search->keyData[column].sk_argument;
 			isnull[column] = (search->keyData[column].sk_flags & SK_ISNULL) != 0;
 		}
-		key = key_of_values(keys, k, k->needs_common_key ? NULL : values, isnull);
+		key = key_of_values(keys, k, values, isnull);
 	}
 	MemoryContextReset(MemoryContextSwitchTo(old));
 	return key;

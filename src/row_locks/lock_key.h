@@ -38,9 +38,6 @@ extern bool paxos_lock_key_is_affected(const PaxosLockKeys *keys, int index, Tup
 /* The key of the row in one index, or 0 if it can conflict with no other row there. */
 extern uint64 paxos_lock_key(PaxosLockKeys *keys, int index, TupleTableSlot *row);
 
-/* The key by which members of release 1.2 lock all values of that index, if it is needed too; else 0. */
-extern uint64 paxos_lock_key_common(const PaxosLockKeys *keys, int index);
-
 /* The key of the value for which PostgreSQL looks for a duplicate with this scan, or 0. */
 extern uint64 paxos_lock_key_of_search(const PaxosLockKeys *keys, IndexScanDesc search);
 

@@ -209,18 +209,3 @@ paxos_fkey_own_partners(Oid relid)
 {
 	return partners_of(relid, false);
 }
-
-bool
-paxos_fkey_is_inherited(Oid table, const char *name)
-{
-	ListCell *lc;
-
-	foreach (lc, paxos_fkey_at(table, true))
-	{
-		Form_pg_constraint con = (Form_pg_constraint) GETSTRUCT((HeapTuple) lfirst(lc));
-
-		if (strcmp(NameStr(con->conname), name) == 0)
-			return OidIsValid(con->conparentid);
-	}
-	return false;
-}

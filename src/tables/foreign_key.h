@@ -36,9 +36,6 @@ extern Oid paxos_fkey_named(Oid table, const char *name, Oid *parent);
 /* The one foreign key that the statement adds. */
 extern Constraint *paxos_fkey_added(AlterTableStmt *stmt);
 
-/* Does the table have this foreign key as a partition, or for a partition of the referenced table? */
-extern bool paxos_fkey_is_inherited(Oid table, const char *name);
-
 /* The key columns of an index.  NULL unless it is unique, and has neither expressions nor a predicate. */
 extern Bitmapset *paxos_referable_columns(Relation index);
 

@@ -57,7 +57,7 @@ extern char *paxos_object_name(const ObjectAddress *object);
 /* The same for GRANT and REVOKE. */
 extern const char *paxos_object_kind_in_grant(const ObjectAddress *object);
 
-/* Is it replicated only in a database that version 1.3 has replicated?  Members with 1.2 do not know these kinds. */
+/* Is it replicated only in a database that version 1.3 has replicated? */
 extern bool paxos_object_type_is_recent(ObjectType type);
 extern bool paxos_object_is_recent(const ObjectAddress *object);
 

@@ -13,7 +13,6 @@
 #include "miscadmin.h"
 #include "utils/snapmgr.h"
 
-#include "base/version.h"
 #include "feed/capture.h"
 #include "parallel_apply/origin.h"
 #include "replicated/window.h"
@@ -43,7 +42,6 @@ typedef struct Sending
 	uint32 first_part;         /* of those sent of it; 0: none */
 	PaxosRecording *recording; /* NULL: no table's changes are recorded */
 	HTAB *versions;            /* paxos_keyless_versions() */
-	bool in_order;             /* changes have been captured so, and all members can read them */
 } Sending;
 
 /* One command of a set that is too large for one. */
@@ -101,7 +99,7 @@ opened(Sending *s, int table)
 	paxos_capture_describe(t);
 	paxos_describe_begin(o, s->set, t, s->recording != NULL && paxos_is_recorded(t->relid));
 	s->followers[table] = paxos_follow_begin(o->rel);
-	o->in_order = s->in_order && paxos_in_order(t) && (*hold & PAXOS_TABLE_CHANGED) != 0;
+	o->in_order = s->set->in_order && paxos_in_order(t) && (*hold & PAXOS_TABLE_CHANGED) != 0;
 	if (o->in_order)
 		*hold |= PAXOS_TABLE_IN_ORDER;
 	return o;
@@ -356,9 +354,8 @@ for_each_change(Sending *s, void (*add)(Sending *s, const PaxosCaptureChange *c)
 static void
 add_rows(Sending *s)
 {
-	s->in_order = s->set->in_order && paxos_version_in_use() >= PAXOS_VERSION_1_3;
 	s->versions = paxos_keyless_versions(s->set);
-	if (s->in_order && s->recording != NULL)
+	if (s->set->in_order && s->recording != NULL)
 		for_each_change(s, add_for_feed);
 	for_each_change(s, add_for_table);
 	add_extra_rows(s, PG_UINT64_MAX);

@@ -35,7 +35,6 @@
 #include "replication/syncrep.h"
 #include "utils/lsyscache.h"
 #include "utils/pgstat_internal.h"
-#include "utils/resowner.h"
 #include "utils/timeout.h"
 
 #include "base/shmem.h"

@@ -43,7 +43,6 @@
 #include "utils/backend_status.h"
 #include "utils/inval.h"
 #include "utils/ps_status.h"
-#include "utils/resowner.h"
 
 #include "base/compat.h"
 #include "base/shmem.h"

@@ -19,7 +19,6 @@
 #include "miscadmin.h"
 #include "utils/snapmgr.h"
 
-#include "base/version.h"
 #include "writeset/kept_values.h"
 
 static HeapTupleHeader
@@ -34,8 +33,7 @@ paxos_kept_values_possible(TupleTableSlot *row)
 {
 	const uint16 needed = HEAP_HASEXTERNAL | HEAP_UPDATED;
 
-	return (header_of(row)->t_infomask & needed) == needed &&
-		   paxos_version_in_use() >= PAXOS_VERSION_1_3;
+	return (header_of(row)->t_infomask & needed) == needed;
 }
 
 /* Not as of the last step: a statement that has run DDL in a function goes on changing rows with its older command id. */

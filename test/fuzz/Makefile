@@ -32,7 +32,7 @@ HDR = $(wildcard *.h $(SRC)/*/*.h)
 all: $(TARGETS:%=build/fuzz_%)
 
 # Compiled once for all targets.
-CORE_OBJ = $(patsubst $(CORE)/%.c,build/%.o,$(CORE_SRC)) build/fuzz.o build/fuzz_memory.o
+CORE_OBJ = $(patsubst $(CORE)/%.c,build/%.o,$(CORE_SRC)) build/px_invariants.o build/fuzz.o build/fuzz_memory.o
 
 build/fuzz_%: build/fuzz_%.o $(CORE_OBJ)
 	$(CLANG) $(FUZZ_CFLAGS) $(LINK) -o $@ $^ -llz4
@@ -41,6 +41,9 @@ build/%.o: $(CORE)/%.c $(HDR) Makefile | build
 	$(CLANG) $(FUZZ_CFLAGS) -c -o $@ $<
 
 build/%.o: %.c $(HDR) Makefile | build
+	$(CLANG) $(FUZZ_CFLAGS) -c -o $@ $<
+
+build/px_invariants.o: ../unit/px_invariants.c $(HDR) Makefile | build
 	$(CLANG) $(FUZZ_CFLAGS) -c -o $@ $<
 
 # What is written for a server.

@@ -14,7 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "px_invariants.h"
+#include "../unit/px_invariants.h"
 
 typedef struct fuzz_bytes
 {

@@ -11,9 +11,9 @@ HISTORY = ../history
 SIM_CFLAGS = -std=c11 -D_POSIX_C_SOURCE=200809L -Wall -Wextra -Werror -O2 -g -I$(CORE) -I$(HISTORY)
 SAN = -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer
 
-SRC = $(wildcard sim_*.c) $(wildcard $(CORE)/px_*.c) \
+SRC = $(wildcard sim_*.c) $(wildcard $(CORE)/px_*.c) ../unit/px_invariants.c \
 	$(HISTORY)/cycle.c $(filter-out %/hist_main.c,$(wildcard $(HISTORY)/hist*.c))
-HDR = sim.h sim_set.h ../lib/any_message.h $(wildcard $(CORE)/*.h $(HISTORY)/*.h)
+HDR = sim.h sim_set.h ../unit/px_invariants.h ../lib/any_message.h $(wildcard $(CORE)/*.h $(HISTORY)/*.h)
 
 # The standard set: what two idle cores do in about a minute.
 SEEDS ?= 1..12000

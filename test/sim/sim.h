@@ -42,7 +42,7 @@
 #include "cycle.h"
 #include "history.h"
 #include "px_ahead.h"
-#include "px_invariants.h"
+#include "../unit/px_invariants.h"
 #include "px_journal.h"
 #include "px_memory.h"
 #include "px_part.h"

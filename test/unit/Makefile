@@ -13,8 +13,8 @@ SAN = -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-poi
 TESTS = t_quorum t_value t_acceptor t_recovery t_stream t_gather t_rotation t_election t_origin t_memory t_window t_history t_table t_part t_keeper t_read \
 	t_read_lease t_journal t_ahead t_early t_lock_table t_deadlock t_failure t_sequence t_limits t_config t_cluster t_transcript
 CORE_SRC = $(wildcard $(CORE)/px_*.c)
-HDR = unit.h cluster.h solo.h ../lib/any_message.h $(wildcard $(CORE)/*.h)
-COMMON = unit cluster solo
+HDR = unit.h cluster.h solo.h px_invariants.h ../lib/any_message.h $(wildcard $(CORE)/*.h)
+COMMON = unit cluster solo px_invariants
 
 PLAIN_OBJ = $(patsubst $(CORE)/%.c,build/%.o,$(CORE_SRC)) $(COMMON:%=build/%.o)
 SAN_OBJ = $(PLAIN_OBJ:build/%=build-san/%)

@@ -10,8 +10,8 @@
 #define BIT(party) (1U << (party))
 #define LENGTH(array) ((uint32_t) (sizeof(array) / sizeof((array)[0])))
 
-/* By default, a party with a higher number has begun to wait later. */
-#define WAITS(a, b) .waiter = (a), .blocker = (b), .since = (a)
+/* By default, a party with a higher number has begun to wait later, after the checks of the others. */
+#define WAITS(a, b) .waiter = (a), .blocker = (b), .since = INT64_C(2000000) * (a)
 #define EDGE(a, b)                      \
 	{                                   \
 		WAITS(a, b), .timeout_ms = 1000 \
@@ -24,8 +24,6 @@ typedef struct Verdict
 	bool cycles_are_closed;
 } Verdict;
 
-static px_victim_rule rule = PX_VICTIM_LATEST;
-
 static Verdict
 judge(px_wait_edge *edges, uint32_t n)
 {
@@ -35,7 +33,7 @@ judge(px_wait_edge *edges, uint32_t n)
 	Verdict verdict = {.cycles_are_closed = true};
 	uint32_t length;
 
-	px_deadlock_begin(&search, edges, n, vertices, rule);
+	px_deadlock_begin(&search, edges, n, vertices);
 	while ((length = px_deadlock_next(&search, cycle)) > 0)
 	{
 		*(edges[cycle[0]].soft ? &verdict.granted : &verdict.aborted) |=
@@ -54,7 +52,6 @@ test_victims(void)
 {
 	px_wait_edge chain[] = {EDGE(1, 2), EDGE(2, 3), EDGE(1, 3)};
 	px_wait_edge ring[] = {EDGE(1, 2), EDGE(2, 3), EDGE(3, 1), EDGE(4, 1)};
-	px_wait_edge impatient[] = {{WAITS(1, 2), .timeout_ms = 10}, EDGE(2, 3), EDGE(3, 1)};
 	px_wait_edge lease[] = {EDGE(1, 2), {WAITS(2, 1)}};
 	px_wait_edge itself[] = {EDGE(1, 1)};
 	px_wait_edge nested[] = {EDGE(1, 2), EDGE(2, 1), EDGE(2, 3), EDGE(3, 1)};
@@ -64,7 +61,6 @@ test_victims(void)
 	is(JUDGE(chain).aborted, 0, "nor has one without a cycle");
 	is(JUDGE(ring).aborted, BIT(3),
 	   "the latest waiter of a cycle is aborted, not a later one outside");
-	is(JUDGE(impatient).aborted, BIT(1), "a smaller deadlock_timeout goes first");
 	is(JUDGE(lease).aborted, BIT(1), "a party that cannot be aborted is not chosen");
 	is(JUDGE(itself).aborted, BIT(1), "a party can wait for itself");
 	is(JUDGE(nested).aborted, BIT(2), "a waiter is spared if another victim breaks its cycle");
@@ -170,7 +166,6 @@ test_random_graphs(void)
 {
 	int with_victims = 0;
 	bool broken = true;
-	bool needed = true;
 	bool agreed = true;
 	bool closed = true;
 
@@ -195,16 +190,11 @@ test_random_graphs(void)
 		verdict = judge(edges, n);
 		with_victims += verdict.aborted != 0;
 		broken &= !has_cycle(edges, n, verdict.aborted);
-		for (int party = 0; party < PARTIES; party++)
-			needed &= (verdict.aborted & BIT(party)) == 0 ||
-					  has_cycle(edges, n, verdict.aborted & ~BIT(party));
 		agreed &= judge(shuffled, n).aborted == verdict.aborted;
 		closed &= verdict.cycles_are_closed;
 	}
 	ok(with_victims > 1000, "many random graphs have cycles");
 	ok(broken, "no cycle remains without the victims");
-	if (rule == PX_VICTIM_LATEST)
-		ok(needed, "no victim could be spared");
 	ok(agreed, "the order of the edges does not matter");
 	ok(closed, "what is reported as a cycle is one");
 }
@@ -215,9 +205,6 @@ run_tests(void)
 	test_victims();
 	test_kinds_of_edges();
 	test_confirmation();
-	test_random_graphs();
-
-	rule = PX_VICTIM_FIRST_TO_CHECK;
 	test_victims_of_postgresql();
 	test_random_graphs();
 }

@@ -102,11 +102,6 @@ granting(void)
 	solo_free(s);
 
 	s = leader();
-	px_proposer_allow_leases(s->p, false);
-	is(ask(s, PX_LEASE_ALWAYS).us, 0, "there is none beside a member that does not know of them");
-	solo_free(s);
-
-	s = leader();
 	(void) ask(s, PX_LEASE_IF_NEAR);
 	solo_wish(3, PX_LEASE_NONE);
 	solo_accepted(s, 3, 2);

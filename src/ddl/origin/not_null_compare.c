@@ -139,23 +139,6 @@ paxos_not_null_compare_main(Datum arg)
 	CommitTransactionCommand();
 }
 
-static bool
-start_worker(void)
-{
-	BackgroundWorker worker = {.bgw_flags =
-								   BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,
-							   .bgw_start_time = BgWorkerStart_RecoveryFinished,
-							   .bgw_restart_time = BGW_NEVER_RESTART,
-							   .bgw_main_arg = Int32GetDatum(paxos_cluster),
-							   .bgw_function_name = "paxos_not_null_compare_main",
-							   .bgw_type = "paxos comparison",
-							   .bgw_name = "paxos comparison"};
-
-	strlcpy(worker.bgw_library_name, MyBgworkerEntry->bgw_library_name,
-			sizeof(worker.bgw_library_name));
-	return RegisterDynamicBackgroundWorker(&worker, NULL);
-}
-
 bool
 paxos_not_null_look(void)
 {
@@ -176,7 +159,8 @@ paxos_not_null_look(void)
 	/* The repair needs version 1.4, and the same PostgreSQL on all members. */
 	if ((compared_at == 0 || paxos_now_us() - compared_at >= interval_us) &&
 		paxos_version_in_use() >= PAXOS_VERSION_1_4 &&
-		paxos_all_run_postgres(PG_MAJORVERSION_NUM) && start_worker())
+		paxos_all_run_postgres(PG_MAJORVERSION_NUM) &&
+		paxos_worker_launch("paxos comparison", "paxos_not_null_compare_main"))
 	{
 		compared_at = paxos_now_us();
 		interval_us = Min(2 * interval_us, INTERVAL_US);

@@ -305,11 +305,3 @@ paxos_ddl_check_may_drop(Oid relid, ObjectType type)
 	if (!PaxosOwnsRelation(relid, GetUserId()) && !PaxosOwnsSchema(nsp, GetUserId()))
 		aclcheck_error(ACLCHECK_NOT_OWNER, type, get_rel_name(relid));
 }
-
-void
-paxos_ddl_check_name_free(const char *name, Oid nsp)
-{
-	if (OidIsValid(get_relname_relid(name, nsp)))
-		ereport(ERROR,
-				(errcode(ERRCODE_DUPLICATE_TABLE), errmsg("relation \"%s\" already exists", name)));
-}

@@ -90,9 +90,6 @@ extern bool paxos_alter_nothing(PaxosAlter *s, CommandTag tag);
 /* The number of a column that must be there. */
 extern AttrNumber paxos_alter_column(Relation rel, const char *name);
 
-/* 42P07 if a relation has this name. */
-extern void paxos_ddl_check_name_free(const char *name, Oid nsp);
-
 /* NOTICE: a relation "already exists, skipping". */
 extern void paxos_ddl_notice_exists(const char *name);
 
