@@ -30,7 +30,7 @@ is_ip_address(const char *host)
 bool
 is_loopback(const char *host)
 {
-	return equal(host, "localhost") || equal(host, "::1") ||
+	return equal_ignoring_case(host, "localhost") || equal(host, "::1") ||
 		   (is_ip_address(host) && starts_with(host, "127."));
 }
 
@@ -132,7 +132,7 @@ addresses_in_variable(const char *variable)
 	Buffer array = {0};
 	Address address;
 
-	for (const char *item; (item = strsep(&rest, ", \t\n")) != NULL;)
+	for (const char *item; (item = strsep(&rest, ", \t\r\n")) != NULL;)
 	{
 		if (item[0] == '\0')
 			continue;
@@ -167,7 +167,7 @@ address_text(Address address)
 bool
 same_address(Address a, Address b)
 {
-	return equal(a.host, b.host) && a.port == b.port;
+	return equal_ignoring_case(a.host, b.host) && a.port == b.port;
 }
 
 const char *

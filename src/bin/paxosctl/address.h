@@ -36,6 +36,9 @@ extern bool same_address(Address a, Address b);
 /* The connection string of a member that was set up by paxosctl. */
 extern const char *node_conninfo(Address address, const char *database);
 
+/* Host names have no case, so a column with such strings is compared in this form, with lower_case(). */
+#define FOLDED_CONNINFO "lower(conninfo COLLATE \"C\")"
+
 /* Could a server on this machine have this item in listen_addresses? */
 extern bool can_listen_on(const char *host);
 

@@ -178,10 +178,10 @@ store_authority(X509 *certificate, const char *key)
 
 /* The ids differ, so that a client can trust several clusters. */
 static void
-store_new_authority(EVP_PKEY *key, const unsigned char id[AUTHORITY_ID_LENGTH])
+store_new_authority(EVP_PKEY *key, const char *id)
 {
-	X509 *certificate = begin_certificate(
-		format("paxos_ext authority %s", hex(id, AUTHORITY_ID_LENGTH)), key, AUTHORITY_LIFETIME);
+	X509 *certificate =
+		begin_certificate(format("paxos_ext authority %s", id), key, AUTHORITY_LIFETIME);
 
 	add_extension(certificate, certificate, NID_basic_constraints, "critical,CA:TRUE,pathlen:0");
 	add_extension(certificate, certificate, NID_key_usage, "critical,keyCertSign,cRLSign");
@@ -195,7 +195,7 @@ create_authority(void)
 	unsigned char id[AUTHORITY_ID_LENGTH];
 
 	random_bytes(id, sizeof(id));
-	store_new_authority(generate_key(), id);
+	store_new_authority(generate_key(), hex(id, sizeof(id)));
 }
 
 /* Every node must get the same key from a secret, in every release: nothing here can ever change. */
@@ -226,17 +226,24 @@ key_from_secret(const char *secret)
 	return key;
 }
 
-/* Certificates with the same key and name are one authority to whoever verifies a chain. */
-void
-create_authority_with_key(EVP_PKEY *key)
+const char *
+authority_id(EVP_PKEY *key)
 {
 	unsigned char digest[SHA256_DIGEST_LENGTH];
 	unsigned char *public_key = NULL;
 	int length = i2d_PUBKEY(key, &public_key);
 
 	check(length > 0, "encode a key");
-	store_new_authority(key, SHA256(public_key, length, digest));
+	SHA256(public_key, length, digest);
 	OPENSSL_free(public_key);
+	return hex(digest, AUTHORITY_ID_LENGTH);
+}
+
+/* Certificates with the same key and name are one authority to whoever verifies a chain. */
+void
+create_authority_with_key(EVP_PKEY *key)
+{
+	store_new_authority(key, authority_id(key));
 }
 
 bool

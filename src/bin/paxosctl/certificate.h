@@ -24,6 +24,9 @@ extern void create_authority(void);
 extern EVP_PKEY *key_from_secret(const char *secret);
 extern void create_authority_with_key(EVP_PKEY *key);
 
+/* The end of the name of that authority.  It is public. */
+extern const char *authority_id(EVP_PKEY *key);
+
 /* False if the certificate is NULL. */
 extern bool is_signed_with(X509 *certificate, EVP_PKEY *key);
 

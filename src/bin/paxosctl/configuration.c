@@ -190,9 +190,9 @@ listens_for(const char *item, const char *host)
 {
 	if (!is_loopback(host))
 		return item[0] != '\0' && !is_loopback(item);
-	return equal(item, host) || equal(item, "*") || equal(item, "0.0.0.0") ||
-		   (equal(item, "localhost") && equal(host, "127.0.0.1")) ||
-		   (equal(host, "localhost") && is_loopback(item));
+	return equal_ignoring_case(item, host) || equal(item, "*") || equal(item, "0.0.0.0") ||
+		   (equal_ignoring_case(item, "localhost") && equal(host, "127.0.0.1")) ||
+		   (equal_ignoring_case(host, "localhost") && is_loopback(item));
 }
 
 static bool
@@ -363,18 +363,43 @@ plan_settings_file(void)
 }
 
 const char *
+hba_lines_for_members(const char *database)
+{
+	return format(HBA_BEGIN "hostssl %s " NODE_ROLE " all cert\n"
+							"hostssl %s +" INVITED_ROLE " all scram-sha-256\n"
+							"host all " NODE_ROLE ",+" INVITED_ROLE " all reject\n"
+							"local all " NODE_ROLE ",+" INVITED_ROLE " reject\n" HBA_END,
+				  quote_name(database), quote_name(database));
+}
+
+/* Without comments, and with one space after each word. */
+static const char *
+hba_rules(const char *text)
+{
+	char *rest = format("%s", text);
+	Buffer rules = {0};
+
+	for (char *line; (line = strsep(&rest, "\n")) != NULL;)
+	{
+		size_t before = rules.length;
+
+		for (const char *word; (word = strsep(&line, " \t\r")) != NULL && word[0] != '#';)
+			append(&rules, "%s%s", word, word[0] != '\0' ? " " : "");
+		append(&rules, "%s", rules.length > before ? "\n" : "");
+	}
+	return contents(&rules);
+}
+
+const char *
 hba_file_for_members(const char *path, const char *database)
 {
 	const char *text = read_existing_file(path);
 	const char *begin = strstr(text, HBA_BEGIN);
 	const char *end = begin != NULL ? strstr(begin, HBA_END) : NULL;
-	const char *block =
-		format(HBA_BEGIN "hostssl %s " NODE_ROLE " all cert\n"
-						 "hostssl %s +" INVITED_ROLE " all scram-sha-256\n"
-						 "host all " NODE_ROLE ",+" INVITED_ROLE " all reject\n"
-						 "local all " NODE_ROLE ",+" INVITED_ROLE " reject\n" HBA_END,
-			   quote_name(database), quote_name(database));
+	const char *block = hba_lines_for_members(database);
 
+	if (starts_with(hba_rules(text), hba_rules(block)))
+		return text;
 	return end != NULL
 			   ? format("%.*s%s%s", (int) (begin - text), text, block, end + strlen(HBA_END))
 			   : format("%s%s", block, text);

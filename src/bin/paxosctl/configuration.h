@@ -21,4 +21,7 @@ extern const char *libraries_with_extension(const char *libraries);
 extern const char *database_setting(const char *database);
 extern const char *hba_file_for_members(const char *path, const char *database);
 
+/* What that file must begin with. */
+extern const char *hba_lines_for_members(const char *database);
+
 #endif /* PAXOSCTL_CONFIGURATION_H */

@@ -15,27 +15,42 @@
 #include "report.h"
 #include "server.h"
 
-char *
-read_file(const char *path)
+Buffer
+read_stream(FILE *file, const char *name)
 {
-	FILE *file = fopen(path, "re");
-	Buffer text = {0};
+	Buffer bytes = {0};
 	char block[4096];
 	size_t n;
 
-	if (file == NULL && errno == ENOENT)
-		return NULL;
-	if (file == NULL)
-		fail_system("could not open file \"%s\"", path);
 	do
 	{
 		n = fread(block, 1, sizeof(block), file);
-		append_bytes(&text, block, n);
+		append_bytes(&bytes, block, n);
 	} while (n == sizeof(block));
 	if (ferror(file))
-		fail_system("could not read file \"%s\"", path);
+		fail_system("could not read file \"%s\"", name);
+	return bytes;
+}
+
+Buffer
+read_bytes(const char *path)
+{
+	FILE *file = fopen(path, "re");
+	Buffer bytes;
+
+	if (file == NULL && errno == ENOENT)
+		return (Buffer){0};
+	if (file == NULL)
+		fail_system("could not open file \"%s\"", path);
+	bytes = read_stream(file, path);
 	fclose(file);
-	return text.data;
+	return bytes;
+}
+
+char *
+read_file(const char *path)
+{
+	return read_bytes(path).data;
 }
 
 char *
@@ -87,29 +102,45 @@ copy_owner(int fd, const struct stat *from)
 	return copied;
 }
 
-void
-write_file(const char *path, const char *text)
+const char *
+try_write_file(const char *path, const char *text)
 {
 	char *resolved = realpath(path, NULL); /* a symbolic link stays one */
 	const char *target = resolved != NULL ? resolved : path;
 	const char *temporary = format("%s.paxosctl-new", target);
+	const char *error = NULL;
 	struct stat old;
 	bool exists = stat(target, &old) == 0;
 	mode_t mode = starts_with(path, OWN_DIRECTORY "/") ? 0600 : 0644;
 	FILE *file;
 	int fd;
 
-	remove_file(temporary);
+	(void) unlink(temporary);
 	fd = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
 	if (fd < 0 || (file = fdopen(fd, "w")) == NULL)
-		fail_system("could not create file \"%s\"", temporary);
-	if (fchmod(fd, exists ? old.st_mode & 0777 : mode) != 0 || (exists && !copy_owner(fd, &old)) ||
-		fputs(text, file) == EOF || fflush(file) != 0 || fsync(fd) != 0 || fclose(file) != 0)
-		fail_system("could not write file \"%s\"", temporary);
-	if (rename(temporary, target) != 0)
-		fail_system("could not rename file \"%s\" to \"%s\"", temporary, target);
-	flush_directory_of(target);
+		error = format("could not create file \"%s\": %s", temporary, strerror(errno));
+	else if (fchmod(fd, exists ? old.st_mode & 0777 : mode) != 0 ||
+			 (exists && !copy_owner(fd, &old)) || fputs(text, file) == EOF || fflush(file) != 0 ||
+			 fsync(fd) != 0 || fclose(file) != 0)
+		error = format("could not write file \"%s\": %s", temporary, strerror(errno));
+	else if (rename(temporary, target) != 0)
+		error = format("could not rename file \"%s\" to \"%s\": %s", temporary, target,
+					   strerror(errno));
+	if (error != NULL)
+		(void) unlink(temporary);
+	else
+		flush_directory_of(target);
 	free(resolved);
+	return error;
+}
+
+void
+write_file(const char *path, const char *text)
+{
+	const char *error = try_write_file(path, text);
+
+	if (error != NULL)
+		fail(EXIT_ERROR, NULL, NULL, "%s", error);
 }
 
 void

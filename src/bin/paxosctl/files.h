@@ -5,6 +5,10 @@
 #ifndef PAXOSCTL_FILES_H
 #define PAXOSCTL_FILES_H
 
+#include <stdio.h>
+
+#include "text.h"
+
 /*
  * These paths are relative to the data directory, which is the working directory of the server, and
  * of paxosctl (server.c).  One connection string is therefore valid on every member, wherever its
@@ -25,17 +29,20 @@
 #define INITIALIZING_FILE "paxosctl.initializing"
 #define DATABASE_FILE OWN_DIRECTORY "/database"
 
-/* Returns NULL if the file does not exist. */
+/* The text, or the buffer's data, is NULL if the file does not exist. */
 extern char *read_file(const char *path);
+extern Buffer read_bytes(const char *path);
+extern Buffer read_stream(FILE *file, const char *name);
 
 /* Exits if write_file() would be refused. */
 extern void check_replaceable(const char *path);
 
 /*
  * Atomic and durable.  An existing file keeps its owner, group and mode.  A new one in OWN_DIRECTORY
- * is private.
+ * is private.  The second returns why it has left the file as it was, or NULL.
  */
 extern void write_file(const char *path, const char *text);
+extern const char *try_write_file(const char *path, const char *text);
 
 extern void remove_file(const char *path);
 extern void create_own_directory(void);

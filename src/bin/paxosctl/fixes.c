@@ -333,6 +333,42 @@ suggest_for_logins(const Cluster *cluster, const Member *member)
 				sql_on(member, "SELECT name, last_error FROM paxos.members"));
 }
 
+/* A copy's list of members can be outdated, so whichever server has a member's address is asked, too. */
+static bool
+another_can_write(const Cluster *cluster, const Member *member)
+{
+	const char *id = field(member->status, 0, "cluster_id");
+
+	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
+	{
+		if (m != member && m->session != NULL &&
+			equal(
+				ask(m,
+					"SELECT can_write AS value FROM paxos.status, paxos.health() WHERE cluster_id = $1",
+					PARAMETERS(id)),
+				"t"))
+			return true;
+	}
+	return has_quorum(cluster) && cluster->leader != NULL;
+}
+
+/* Without a member that can write, this node's data may be all that is left. */
+static void
+suggest_for_amnesia(const Cluster *cluster, const Member *member)
+{
+	if (another_can_write(cluster, member))
+	{
+		suggest(FIX, "to drop its consensus tables and load them from another member",
+				paxosctl_on(member, "rejoin"));
+		return;
+	}
+	suggest(
+		FIX, "only if its files were copied after it last stopped, and the originals stay unused",
+		sql_on(member, "SELECT %s.paxos_trust_node(true)", extension_schema(session_of(member))));
+	suggest(CHECK, "if no majority can be brought back, to see what a new cluster would keep",
+			paxosctl_on(member, "recover"));
+}
+
 void
 suggest_for_alarm(const Cluster *cluster, const Member *member, int row)
 {
@@ -340,8 +376,7 @@ suggest_for_alarm(const Cluster *cluster, const Member *member, int row)
 	const char *prefix = prefix_on(member);
 
 	if (equal(alarm, "amnesia"))
-		suggest(FIX, "to drop its consensus tables and load them from another member",
-				paxosctl_on(member, "rejoin"));
+		suggest_for_amnesia(cluster, member);
 	else if (equal(alarm, "divergence"))
 		suggest(FIX, "to replace its consensus tables with those of another member",
 				sql_on(member, "SELECT %sresync()", prefix));

@@ -71,7 +71,8 @@ member_digests(const Cluster *cluster, const Token *token)
 
 	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
 		append_item(&pairs, ", ",
-					format("\"%s\": %d", invitation_digest(token, m->conninfo), m->id));
+					format("\"%s\": %d, \"%s\": %d", invitation_digest(token, m->conninfo), m->id,
+						   invitation_digest(token, lower_case(m->conninfo)), m->id));
 	return contents(&pairs);
 }
 

@@ -170,8 +170,10 @@ is_added(const char *state)
 	id = query_value(server.conn, "SELECT node_id FROM paxos.status", NO_PARAMETERS);
 	return query_value(
 			   sponsor.conn,
-			   "SELECT 1 FROM paxos.member_conninfos() WHERE node_id = $1 AND conninfo = $2",
-			   PARAMETERS(id, node_conninfo(preparation.address, preparation.database))) != NULL;
+			   "SELECT 1 FROM paxos.member_conninfos() WHERE node_id = $1 AND " FOLDED_CONNINFO
+			   " = $2",
+			   PARAMETERS(id, lower_case(node_conninfo(preparation.address,
+													   preparation.database)))) != NULL;
 }
 
 /* If the token's role may not ask, the database is closed when the node is added. */
@@ -234,7 +236,8 @@ add_step(const void *argument)
 
 	connect_as_node(&sponsor);
 	(void) node_state();
-	remove_replaced_if(format("NOT m.connected OR c.conninfo = %s", quote_literal(conninfo)));
+	remove_replaced_if(
+		format("NOT m.connected OR " FOLDED_CONNINFO " = %s", quote_literal(lower_case(conninfo))));
 	check_address_is_free();
 
 	if (options.name == NULL && name != NULL && name_is_taken(name, 0))

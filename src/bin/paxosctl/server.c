@@ -18,6 +18,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "address.h"
 #include "files.h"
 #include "options.h"
 #include "plan.h"
@@ -118,6 +119,13 @@ line_of(const char *text, int number)
 	return format("%.*s", number > 0 ? 0 : (int) strcspn(text, "\n"), text);
 }
 
+static const char *
+listening_host(const char *address)
+{
+	return equal(address, "*") || equal(address, "0.0.0.0") || equal(address, "::") ? "localhost"
+																					: address;
+}
+
 static void
 read_pid_file(const char *data_directory, const char **host, const char **port)
 {
@@ -133,11 +141,9 @@ read_pid_file(const char *data_directory, const char **host, const char **port)
 	*port = line_of(text, LINE_PORT);
 	*host = line_of(text, LINE_SOCKET_DIRECTORY);
 	if (**host == '\0')
-		*host = line_of(text, LINE_LISTEN_ADDRESS);
+		*host = listening_host(line_of(text, LINE_LISTEN_ADDRESS));
 	else if (**host != '/' && **host != '@')
 		*host = format("%s/%s", data_directory, *host);
-	if (equal(*host, "*") || equal(*host, "0.0.0.0") || equal(*host, "::"))
-		*host = "localhost";
 }
 
 static void
@@ -149,8 +155,8 @@ add_to_location(const char *keyword, const char *preferred, const char *otherwis
 		append(&location, "%s=%s ", keyword, quote_conninfo(value));
 }
 
-static void
-locate(void)
+void
+locate_server(void)
 {
 	const char *directory = named_data_directory();
 	const char *absolute = directory != NULL ? realpath(directory, NULL) : NULL;
@@ -158,6 +164,7 @@ locate(void)
 	const char *port = NULL;
 
 	leave_root(directory);
+	location = (Buffer){0};
 	if (directory != NULL)
 		read_pid_file(absolute != NULL ? absolute : directory, &host, &port);
 	add_to_location("host", options.host, host);
@@ -244,9 +251,30 @@ enter_data_directory(void)
 PGPing
 ping_server(const char *database)
 {
-	locate();
+	locate_server();
 	return PQping(format("%sdbname=%s connect_timeout=5 application_name=paxosctl",
 						 contents(&location), quote_conninfo(database)));
+}
+
+/* The certificate is for the member's name, which may not resolve.  Only members have one of this authority. */
+bool
+try_as_node(const char *database)
+{
+	const char *text = read_file("postmaster.pid");
+	const char *error;
+	PGconn *conn;
+	Address address;
+
+	if (text == NULL)
+		return false;
+	address = (Address){listening_host(line_of(text, LINE_LISTEN_ADDRESS)),
+						(int) strtol(line_of(text, LINE_PORT), NULL, 10)};
+	conn = try_connect(format("%s sslmode=verify-ca", node_conninfo(address, database)), &error);
+	if (conn == NULL)
+		return false;
+	PQfinish(server.conn);
+	server = (Server){.conn = conn, .database = database};
+	return true;
 }
 
 void
@@ -255,7 +283,7 @@ open_server(const char *database)
 	const char *error;
 	const char *ignored;
 
-	locate();
+	locate_server();
 	if (!try_database(database, &error))
 	{
 		if (!try_database("postgres", &error) && !try_database("template1", &ignored))

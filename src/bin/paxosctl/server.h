@@ -42,6 +42,12 @@ extern _Noreturn void fail_no_cluster(void);
 /* Finds the server in the same way, and asks only whether it accepts connections. */
 extern PGPing ping_server(const char *database);
 
+/* Only finds the server, and gives up root's privileges. */
+extern void locate_server(void);
+
+/* Connects to the server of the working directory with its node's certificate.  Keeps the connection if that fails. */
+extern bool try_as_node(const char *database);
+
 extern bool started_by_root(void);
 
 /* Both replace the connection.  The first keeps it, and sets *error, if it fails. */

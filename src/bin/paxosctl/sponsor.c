@@ -153,18 +153,24 @@ meet_sponsor(Sponsor *sponsor)
 	sponsor->replaces = (int) field_number(terms, 0, "replaces");
 }
 
-/* An invited server may not read the connection strings, so the terms have their digests. */
+/*
+ * An invited server may not read the connection strings, so the terms have their digests.  Version 1.3 has only that of
+ * the spelling in the cluster.
+ */
 const char *
 member_with_conninfo(const Sponsor *sponsor, const char *conninfo)
 {
 	if (sponsor->as_node)
 		return query_value(sponsor->conn,
-						   "SELECT node_id FROM paxos.member_conninfos() WHERE conninfo = $1",
-						   PARAMETERS(conninfo));
-	return query_value(
-		sponsor->conn,
-		"SELECT shobj_description(to_regrole($1), 'pg_authid')::jsonb->'members'->>$2",
-		PARAMETERS(invitation_role(&sponsor->token), invitation_digest(&sponsor->token, conninfo)));
+						   "SELECT node_id FROM paxos.member_conninfos() WHERE " FOLDED_CONNINFO
+						   " = $1",
+						   PARAMETERS(lower_case(conninfo)));
+	return query_value(sponsor->conn,
+					   "SELECT coalesce(t->'members'->>$2, t->'members'->>$3) "
+					   "FROM CAST(shobj_description(to_regrole($1), 'pg_authid') AS jsonb) t",
+					   PARAMETERS(invitation_role(&sponsor->token),
+								  invitation_digest(&sponsor->token, conninfo),
+								  invitation_digest(&sponsor->token, lower_case(conninfo))));
 }
 
 static const char *

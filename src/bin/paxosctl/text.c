@@ -6,9 +6,12 @@
  * process of its own.
  */
 #include <ctype.h>
+#include <iconv.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "text.h"
 
@@ -92,6 +95,46 @@ trimmed(const char *text)
 	return format("%.*s", (int) length, text);
 }
 
+/* Windows PowerShell writes UTF-16, with a byte order mark. */
+static char *
+as_utf8(Buffer bytes)
+{
+	size_t room = 2 * bytes.length;
+	char *text;
+	char *end;
+	iconv_t converter;
+	bool converted;
+
+	if (!starts_with(bytes.data, "\xff\xfe") && !starts_with(bytes.data, "\xfe\xff"))
+		return strlen(bytes.data) == bytes.length ? format("%s", bytes.data) : NULL;
+	converter = iconv_open("UTF-8", "UTF-16");
+	if ((intptr_t) converter == -1)
+		return NULL;
+	text = end = format("%*s", (int) room, "");
+	converted = iconv(converter, &bytes.data, &bytes.length, &end, &room) != (size_t) -1;
+	iconv_close(converter);
+	*end = '\0';
+	return converted && text + strlen(text) == end ? text : NULL;
+}
+
+char *
+saved_text(Buffer bytes)
+{
+	char *text = as_utf8(bytes);
+	Buffer lines = {0};
+
+	while (starts_with(text, BYTE_ORDER_MARK))
+		text += strlen(BYTE_ORDER_MARK);
+	if (text == NULL)
+		return NULL;
+	for (const char *line; (line = strsep(&text, "\r\n")) != NULL;)
+	{
+		if (line[0] != '\0')
+			append_item(&lines, "\n", line);
+	}
+	return format("%s", contents(&lines));
+}
+
 /* Control characters become spaces, so that a remote server cannot steer the terminal. */
 char *
 one_line(const char *text)
@@ -108,6 +151,16 @@ one_line(const char *text)
 	}
 	*to = '\0';
 	return line;
+}
+
+char *
+lower_case(const char *text)
+{
+	char *lower = format("%s", text);
+
+	for (char *c = lower; *c != '\0'; c++)
+		*c = (char) tolower((unsigned char) *c);
+	return lower;
 }
 
 char *
@@ -130,6 +183,12 @@ bool
 equal(const char *a, const char *b)
 {
 	return a != NULL && b != NULL && strcmp(a, b) == 0;
+}
+
+bool
+equal_ignoring_case(const char *a, const char *b)
+{
+	return a != NULL && b != NULL && strcasecmp(a, b) == 0;
 }
 
 bool

@@ -28,12 +28,22 @@ extern char *format(const char *fmt, ...) PRINTF_LIKE(1, 2);
 extern char *vformat(const char *fmt, va_list args) PRINTF_LIKE(1, 0);
 extern char *trimmed(const char *text);
 extern char *one_line(const char *text);
+extern char *lower_case(const char *text);
 extern char *hex(const unsigned char *bytes, size_t length);
 extern const char *plural(long n);
 extern bool is_number(const char *text);
 
+#define BYTE_ORDER_MARK "\xef\xbb\xbf"
+
+/*
+ * What a person has put into a file, however it was saved: its lines that are not empty, with "\n" between them, and
+ * without a byte order mark.  NULL if it is not text.
+ */
+extern char *saved_text(Buffer bytes);
+
 /* False if either is NULL. */
 extern bool equal(const char *a, const char *b);
+extern bool equal_ignoring_case(const char *a, const char *b);
 extern bool starts_with(const char *text, const char *prefix);
 extern bool ends_with(const char *text, const char *suffix);
 

@@ -31,6 +31,7 @@
 #define ALPHABET "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 #define CHECKSUM_LENGTH 4
 #define MAX_TOKEN_LENGTH 1024
+#define FIRST_BYTE_OF_UTF16 0xfe /* or 0xff; UTF-8 has neither */
 
 /* The encoding of the fingerprint and the id takes this many characters.  The secret follows. */
 #define PUBLIC_LENGTH 53
@@ -108,11 +109,12 @@ contains_token(const char *text)
 	return start != NULL && strspn(start + strlen(PREFIX), ALPHABET) > PUBLIC_LENGTH;
 }
 
-/* A terminal does not echo the token, as with a password. */
+/* A terminal does not echo the token, as with a password.  A pipe may stay open after the token's line. */
 static const char *
 read_standard_input(void)
 {
-	char line[MAX_TOKEN_LENGTH + 2] = "";
+	char line[MAX_TOKEN_LENGTH + 2];
+	const char *text = "";
 	struct termios before;
 	bool terminal = tcgetattr(STDIN_FILENO, &before) == 0;
 
@@ -124,11 +126,23 @@ read_standard_input(void)
 		tcsetattr(STDIN_FILENO, TCSANOW, &silent);
 		fputs("Token: ", stderr);
 	}
-	while (trimmed(line)[0] == '\0' && fgets(line, sizeof(line), stdin) != NULL)
-		continue;
+	else if (ungetc(getc(stdin), stdin) >= FIRST_BYTE_OF_UTF16)
+		return saved_text(read_stream(stdin, "-"));
+	while (text != NULL && trimmed(text)[0] == '\0' && fgets(line, sizeof(line), stdin) != NULL)
+		text = saved_text((Buffer){line, strlen(line)});
 	if (terminal)
 		tcsetattr(STDIN_FILENO, TCSANOW, &before);
-	return format("%s", line);
+	return text;
+}
+
+static const char *
+read_token_file(void)
+{
+	Buffer bytes = read_bytes(options.token_file);
+
+	if (bytes.data == NULL)
+		fail_system("could not open file \"%s\"", options.token_file);
+	return saved_text(bytes);
 }
 
 Token
@@ -143,16 +157,16 @@ read_token(void)
 		note(
 			"paxosctl: warning: a token on the command line can be recorded by the shell and by sudo\n"
 			"paxosctl: hint: Next time, omit it, and enter it when you are asked for it.");
-	if (options.token_file != NULL && (text = read_file(options.token_file)) == NULL)
-		fail_system("could not open file \"%s\"", options.token_file);
-	if (text == NULL || equal(text, "-"))
+	if (options.token_file != NULL)
+		text = read_token_file();
+	else if (text == NULL || equal(text, "-"))
 		text = read_standard_input();
-	if (trimmed(text)[0] == '\0')
+	if (text != NULL && trimmed(text)[0] == '\0')
 		fail(
 			EXIT_BAD_TOKEN, NULL,
 			"Run \"paxosctl invite\" on a member.  Enter the token that it prints, or use --token-file.",
 			"no token was given");
-	if (!decode_token(trimmed(text), &token))
+	if (text == NULL || !decode_token(trimmed(text), &token))
 		fail(EXIT_BAD_TOKEN, NULL,
 			 "Copy the whole line that \"paxosctl invite\" prints.  It begins with \"" PREFIX "\".",
 			 "the token is incomplete or damaged");

@@ -1,10 +1,12 @@
 # "paxosctl run" and "paxosctl probe" without an image, on ports of 127.0.0.1.  1361_image.pl has the longer scenarios.
 use strict;
 use warnings;
-use File::Path qw(remove_tree);
+use Encode qw(encode);
+use File::Path qw(make_path remove_tree);
 use File::Temp qw(tempdir);
 use PaxosCluster;
 use PaxosCtl;
+use PaxosRun;
 use Test::More;
 
 my $dir = tempdir('run-XXXXXX', DIR => $ENV{PAXOS_WORK});
@@ -13,16 +15,33 @@ spew("$dir/secret", "$secret\n");
 spew("$dir/other", "another secret, which is also long enough\n");
 spew("$dir/short", "abc\n");
 
-my @nodes = map { { dir => "$dir/$_", port => PaxosCluster::free_port() } } 1 .. 3;
-my ($n1, $n2, $n3) = @nodes;
-mkdir $_->{dir} for @nodes;
+# Each node has the files as another editor saves them.
+my @saved = (sub { "\xef\xbb\xbf$_[0]\r\n" }, sub { "\xff\xfe" . encode('UTF-16LE', "$_[0]\r\n") }, sub { "$_[0]\r\n" });
+my %text = (PAXOS_SECRET_FILE => $secret, POSTGRES_USER_FILE => 'shop', POSTGRES_DB_FILE => 'app', POSTGRES_PASSWORD_FILE => 'password');
+
 sub address { my ($n) = @_; return "127.0.0.1:$n->{port}" }
+my @nodes;
+@nodes = run_nodes($dir, 3, sub {
+	my ($n) = @_;
+	return (PAXOS_PEERS => join(',', map { address($_) } @nodes), PAXOS_NAME => address($n), PAXOS_SERVICE_NAMES => "db.example.org\r",
+		map { $_ => "$n->{dir}/$_" } keys %text);
+});
+my ($n1, $n2, $n3) = @nodes;
+for my $i (0 .. 2)
+{
+	spew("$nodes[$i]{dir}/$_", $saved[$i]->($text{$_})) for keys %text;
+	$nodes[$i]{arguments} = [qw(-c work_mem=5MB)];
+}
+spew("$n3->{dir}/POSTGRES_DB_FILE", "app \r\n");
+
+# The third has paxosctl's own initialization, and so needs a password on its socket, too.
+$_->{options} = ["--init-command=$dir/init"] for $n1, $n2;
 
 # Like the official image's: it does nothing unless the volume is empty.
 spew("$dir/init", <<'END');
 #!/bin/sh -e
 [ ! -e "$PGDATA/PG_VERSION" ] || exit 0
-initdb --no-sync --no-locale -E UTF8 -U shop -A trust >/dev/null
+initdb --no-sync --no-locale -E UTF8 -U "$(cat "$POSTGRES_USER_FILE")" -A trust >/dev/null
 pg_ctl start -s -o "$* -c listen_addresses="
 psql -Xq -h "${PGDATA%/*}" -U shop postgres <<SQL
 CREATE DATABASE app;
@@ -36,28 +55,6 @@ pg_ctl stop -s
 END
 chmod 0755, "$dir/init";
 
-sub launch
-{
-	my ($n, $command, %env) = @_;
-	return start_program(bless({%$n}, 'PaxosCluster::Node'), [ 'setpriv', '--pdeathsig', 'QUIT', @$command ],
-		env => { PGDATA => "$n->{dir}/data", PAXOS_PEERS => join(',', map { address($_) } @nodes), PAXOS_NAME => address($n),
-			PAXOS_SECRET_FILE => "$dir/secret", PAXOS_SERVICE_NAMES => 'db.example.org', POSTGRES_USER => 'shop', POSTGRES_DB => 'app',
-			POSTGRES_PASSWORD => 'password', %env });
-}
-
-# The third has paxosctl's own initialization.
-sub run
-{
-	my ($n, %env) = @_;
-	return $n->{run} = launch($n, [ qw(paxosctl run), $n == $n3 ? () : "--init-command=$dir/init", qw(-- -c work_mem=5MB -k), $n->{dir} ], %env);
-}
-
-sub stop { my ($n) = @_; kill 'TERM', $n->{run}{pid}; return finish_program($n->{run}) }
-sub probe { my ($n, @check) = @_; return finish_program(launch($n, [ qw(paxosctl probe), @check ]))->{code} }
-sub said { my ($n) = @_; return slurp("$n->{run}{files}.err") }
-sub says { my ($n, $pattern, $name) = @_; return ok(PaxosCluster::poll($pattern, sub { said($n) =~ $pattern }), $name) }
-sub await_ready { my (@which) = @_; for my $n (@which) { PaxosCluster::poll('readiness', sub { probe($n) == 0 }) } return }
-
 sub start_sql
 {
 	my ($n, @statements) = @_;
@@ -66,23 +63,39 @@ sub start_sql
 }
 sub sql { my (@arguments) = @_; my $r = finish_program(start_sql(@arguments)); return $r->{code} ? $r->{err} : $r->{out} }
 
+sub as_shop { my ($n, @command) = @_; return finish_program(launch($n, \@command, PGHOST => $n->{dir}, PGPORT => $n->{port}, PGUSER => 'shop', PGDATABASE => 'app', PGPASSWORD => 'password')) }
+
 sub refused
 {
 	my ($n, $message, %env) = @_;
-	my $r = finish_program(run($n, %env));
+	my $r = finish_program(run({%$n}, %env));
 	unlike($r->{err}, qr/\Q$secret/, 'an error does not show the secret');
-	return like("$r->{code} $r->{err}", qr/\A[12] .*paxosctl: error: $message/s, "refused: $message");
+	like("$r->{code} $r->{err}", qr/\A[12] .*paxosctl: error: $message/s, "refused: $message");
+	return $r->{err};
 }
 
 # ---- mistakes ----
 
 refused($n1, 'PAXOS_PEERS must list 1 to 31 nodes', PAXOS_PEERS => '');
-refused($n1, 'PAXOS_PEERS lists a:5432 twice', PAXOS_PEERS => 'a,b,a:5432');
+refused($n1, 'PAXOS_PEERS lists a:5432 twice', PAXOS_PEERS => 'A,b,a:5432');
 refused($n1, 'invalid address "a/b"', PAXOS_SERVICE_NAMES => 'a/b');
 refused($n1, 'this node.s name "db4" matches none of the peers', PAXOS_NAME => 'db4');
 refused($n1, 'the secret has fewer than 32 characters', PAXOS_SECRET_FILE => "$dir/short");
 refused($n1, 'could not read the file that PAXOS_SECRET_FILE names', PAXOS_SECRET_FILE => $secret);
-refused($n3, 'the superuser has no password', POSTGRES_PASSWORD => '');
+refused($n3, 'the superuser has no password', POSTGRES_PASSWORD_FILE => '');
+spew("$dir/wide", encode('UTF-16LE', 'password'));
+refused($n3, 'the file that POSTGRES_PASSWORD_FILE names is not text', POSTGRES_PASSWORD_FILE => "$dir/wide");
+spew("$dir/empty", "\r\n");
+refused($n3, 'the file that POSTGRES_DB_FILE names is empty', POSTGRES_DB_FILE => "$dir/empty");
+refused($n3, 'the superuser has no password', POSTGRES_PASSWORD_FILE => "$dir/empty");
+for my $case ([ '', 'data' ], [ '/18/docker', 'data' ], [ '', '18/docker' ], [ '/17/docker', '18/docker' ], [ '/pgdata', '' ])
+{
+	my ($old, $new) = @$case;
+	make_path("$dir/[single]$old");
+	spew("$dir/[single]$old/PG_VERSION", "17\n");
+	refused($n1, "data directory .* is empty, but its volume is not.*set PGDATA=\Q$dir/[single]$old\E\\. ", PGDATA => "$dir/[single]/$new" =~ s{/$}{}r);
+	remove_tree("$dir/[single]");
+}
 ok(!-e "$n1->{dir}/data", 'these leave the volume empty');
 refused($n1, 'could not initialize data directory', FAIL => 1);
 refused($n1, 'the initialization of .* has not finished');
@@ -109,10 +122,21 @@ is(stop($n2)->{code}, 0, 'a node that waits can be stopped');
 
 run($n2, PAXOS_PEERS => join(',', map { address($_) } $n2, $n1, $n3));
 says($_, qr/it has another PAXOS_PEERS/, 'of two nodes that are each first in their list, neither forms a cluster') for $n1, $n2;
+is(as_shop($n2, qw(psql -Xq template1 -c), q{BEGIN READ WRITE; UPDATE pg_database SET datconnlimit = -2 WHERE datname = 'app'; COMMIT})->{err},
+	'', 'a new node has been killed in its DROP DATABASE');
 stop($n2);
+
+make_path("$dir/etc");
+spew("$dir/etc/hba.conf", "local all all trust\nhost all all all trust\n");
+chmod 0555, "$dir/etc";
+push @{ $n2->{arguments} }, '-c', "hba_file=$dir/etc/hba.conf";
+my ($lines) = refused($n2, 'could not create file.*put these lines at its beginning') =~ /^(hostssl.*reject\n)/ms;
+spew("$dir/etc/hba.conf", ("# mine\n$lines" . slurp("$dir/etc/hba.conf")) =~ s/\n/\r\n/gr =~ s/ /\t/gr);
 
 run($n2);
 await_ready(@nodes);
+chmod 0755, "$dir/etc";
+refused($n1, 'another container is using data directory');
 is(sql($n2, q{INSERT INTO item (name) VALUES ('second')}, 'DROP ROLE intern'), '', 'the nodes form a cluster, with certificates for the service');
 is(sql($n3, 'TABLE item ORDER BY id'), "1|seed\n2|second", '... which has the initial data once');
 is(sql($n3, 'SHOW work_mem'), '5MB', 'the server has got its arguments');
@@ -131,8 +155,42 @@ spew("$dir/go", '');
 is(finish_program($client)->{err}, '', '... until its open transaction has committed');
 is(finish_program($n1->{run})->{code}, 0, '... and then stops');
 
-refused($n1, 'wrong secret', PAXOS_SECRET_FILE => "$dir/other");
-refused($n1, 'the cluster of this volume has database "app", not "shop"', POSTGRES_DB => '');
+refused($n1, 'the cluster of this volume has database "app", not "shop"', POSTGRES_DB_FILE => '');
+
+# ---- a new secret ----
+
+my ($accept) = refused($n1, 'wrong secret', PAXOS_SECRET_FILE => "$dir/other") =~ /PAXOS_ACCEPT_SECRET=(\w+)/;
+refused($n1, 'cannot change the secret.*is running with the old one', PAXOS_SECRET_FILE => "$dir/other", PAXOS_ACCEPT_SECRET => $accept);
+stop($_, 'INT') for $n2, $n3;
+spew("$_->{dir}/PAXOS_SECRET_FILE", slurp("$dir/other")) for @nodes;
+spew("$n3->{dir}/POSTGRES_PASSWORD_FILE", 'changed');
+run($_, PAXOS_ACCEPT_SECRET => $accept) for @nodes;
+await_ready(@nodes);
+is(sql($n1, 'SELECT cluster_id, count(*) FROM paxos.status, item GROUP BY 1'), "$cluster|3", 'the cluster has a new secret, and its data');
+says($n3, qr/this node is member/, 'a node is ready although POSTGRES_PASSWORD has changed');
+like(stop($n3)->{err}, qr/paxosctl: draining\n(?!.*paxosctl: (?:error|warning: could not))/s, '... and is drained');
+spew("$n3->{dir}/POSTGRES_PASSWORD_FILE", 'password');
+refused($n3, 'wrong secret', PAXOS_SECRET_FILE => "$dir/secret", PAXOS_ACCEPT_SECRET => $accept);
+
+# ---- all volumes are moved ----
+
+stop($_, 'INT') for $n1, $n2;
+for my $data (map { "$_->{dir}/data" } @nodes)
+{
+	system('cp', '-a', $data, "$data.copy") == 0 && remove_tree($data) && rename("$data.copy", $data) or die "cannot copy $data\n";
+}
+run($_) for @nodes;
+says($_, qr/hint: No other member can write, so keep this volume.*paxos_trust_node/, 'a copy is quarantined, and is to be kept') for @nodes;
+my $advice = as_shop($n1, qw(paxosctl doctor))->{out};
+unlike(join('', $advice, map { said($_) } @nodes), qr/empty volume|paxosctl rejoin/, 'no advice destroys the data');
+my ($trust) = $advice =~ /fix: only if its files were copied.* on node1, run: (.*)/;
+is(as_shop($n1, 'sh', '-c', $trust)->{err} . as_shop($n2, qw(psql -Xc), 'SELECT paxos_trust_node(true)')->{err}, '', 'two are trusted');
+says($n3, qr/hint: .*start the container with an empty volume/, 'now the third could be emptied');
+like(as_shop($n3, qw(paxosctl doctor))->{out}, qr/run: paxosctl rejoin/, '... or rejoin');
+as_shop($n3, qw(psql -Xc), 'SELECT paxos_trust_node(true)');
+await_ready(@nodes);
+is(sql($n3, 'SELECT cluster_id, count(*) FROM paxos.status, item GROUP BY 1'), "$cluster|3", 'the cluster has moved');
+stop($n1);
 
 # ---- a lost volume ----
 
@@ -155,6 +213,7 @@ is(finish_program($_->{run})->{code}, 0, 'all stop at once') for @nodes;
 
 remove_tree(map { "$_->{dir}/data" } @nodes);
 @nodes = ($n3, $n1);
+spew("$n1->{dir}/POSTGRES_USER_FILE", 'shop');
 finish_program(launch($n1, [ "$dir/init", '-k', $n1->{dir} ]));
 run($_) for @nodes;
 says($n3, qr/its volume was not empty; to keep its data, list it first/, 'an empty node forms no cluster beside one that has data');

@@ -2,6 +2,7 @@
 use strict;
 use warnings;
 use Digest::SHA qw(sha256);
+use Encode qw(encode);
 use MIME::Base64 qw(decode_base64url encode_base64url);
 use PaxosCluster;
 use PaxosCtl;
@@ -89,6 +90,13 @@ ctl_fails($n2, [ 'join', @here ], 1, qr/its own TLS configuration.*--replace-tls
 psql($n2, 'postgres', 'CREATE ROLE paxos_node; CREATE ROLE web IN ROLE paxos_node');
 ctl_fails($n2, [ 'join', @here, '--replace-tls' ], 1, qr/not safe to use.*"web"/s, 'a role paxos_node that has members', input => $token);
 psql($n2, 'postgres', 'DROP ROLE paxos_node');
+my @rehearsal = ('join', @here, qw(--replace-tls --restart --dry-run));
+for my $saved ("\xef\xbb\xbf\r\n$token\r\n", "\xff\xfe" . encode('UTF-16LE', "$token\r\n"), "\xfe\xff" . encode('UTF-16BE', $token))
+{
+	spew("$n2->{dir}/token", $saved);
+	ctl_ok($n2, [ @rehearsal, '--token-file', "$n2->{dir}/token" ], 'a token file with a byte order mark');
+	ctl_ok($n2, \@rehearsal, '... also as standard input', input => $saved);
+}
 join_cluster($n2, $token, '--replace-tls');
 is(ctl_ok($n2, [qw(status --json)], 'status')->{json}{members}[1]{role}, 'learner', 'the token says whether the server votes');
 

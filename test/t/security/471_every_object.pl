@@ -12,7 +12,7 @@ sub decide { my ($what, @names) = @_; $decision{$_} = $what for @names; return; 
 
 # No EXECUTE but for superusers.
 decide closed => qw(
-  lock_invitation drain undrain paxos_drain paxos_undrain recover_as
+  lock_invitation undrain paxos_drain paxos_undrain recover_as
   barrier create_cluster fail_command leave_cluster rebuild_text recover_from_majority_loss rejoin replicate_database resync transfer_leadership
   paxos_alter_member paxos_create_cluster paxos_demote_member paxos_fail_command paxos_leave_cluster
   paxos_promote_member paxos_rebuild_text paxos_recover_from_majority_loss paxos_rejoin
@@ -22,7 +22,7 @@ decide closed => qw(
 
 # The same, and for members of paxos_peer.
 decide peers => qw(
-  paxos_add_member paxos_remove_member add_member remove_member claim_any_invitation close_invitation health member_conninfos role_definitions
+  paxos_add_member paxos_remove_member add_member remove_member claim_any_invitation close_invitation drain health member_conninfos role_definitions
   accept accept_slots await_transactions caught_up check_conversion check_extensions check_function check_roles check_statement compare_digests compare_extension_tables compare_not_null lock_table unlock_tables
   configure create_extension deliver_messages describe_roles fetch form_begin form_contents form_identity form_lock form_probe form_reach
   form_record form_unlock forward forward_batches greet hand_over introduce is_instance join_record pre_vote

@@ -41,13 +41,9 @@ start_child(int orphan_signal)
 	return child;
 }
 
-pid_t
-start_program(char **arguments, int orphan_signal)
+void
+become_program(char **arguments)
 {
-	pid_t child = start_child(orphan_signal);
-
-	if (child != 0)
-		return child;
 	signal(SIGPIPE, SIG_DFL);
 	execvp(arguments[0], arguments);
 	fail_system("could not run \"%s\"", arguments[0]);

@@ -16,16 +16,18 @@
  * Any step can be interrupted.  The next attempt goes by the node's state and the stage (stage.h).
  */
 #include "peers.h"
-#include "certificate.h"
 #include "cluster.h"
 #include "variables.h"
+#include "files.h"
 #include "handshake.h"
 #include "join.h"
+#include "login.h"
 #include "options.h"
 #include "plan.h"
 #include "prepare.h"
 #include "report.h"
 #include "roles.h"
+#include "secret.h"
 #include "server.h"
 #include "stage.h"
 
@@ -60,7 +62,32 @@ enter_stage(Stage stage)
 	execute(server.conn, "SELECT pg_reload_conf()");
 }
 
+static void
+drop_database(void)
+{
+	use_database("template1");
+	execute(server.conn, "SET client_min_messages = warning");
+	execute(server.conn, "DROP DATABASE IF EXISTS %s WITH (FORCE)", quote_name(container.database));
+}
+
 /* ---- asking ---- */
+
+/* Version 1.3 may have formed the cluster, with another reading of the name of its database.  The server is restarted then. */
+static void
+follow_database_of(Address peer)
+{
+	const char *error;
+
+	if (container.former_database == NULL || container.database == container.former_database ||
+		read_stage() != STAGE_NEW ||
+		try_connect(node_conninfo(peer, container.former_database), &error) == NULL)
+		return;
+	note("paxosctl: the name of the cluster's database has a byte order mark or spaces");
+	if (!equal(container.database, "postgres"))
+		drop_database();
+	write_file(DATABASE_FILE, container.former_database);
+	finish(EXIT_OK);
+}
 
 /* Neither side can tell whose secret is the wrong one, so both go on trying. */
 static Answer
@@ -70,8 +97,14 @@ explain_silence(Address peer, const char *login_error)
 
 	if (handshake.chain == NULL)
 		return (Answer){.obstacle = handshake.error};
-	if (is_signed_with(sk_X509_value(handshake.chain, 0), container.authority_key))
+	if (is_of_our_secret(sk_X509_value(handshake.chain, 0)))
+	{
+		if (follow_authority_of(sk_X509_value(handshake.chain, 0)))
+			execute(server.conn, "SELECT pg_reload_conf()");
+		else
+			follow_database_of(peer);
 		return (Answer){.listens = true, .obstacle = login_error};
+	}
 	note("paxosctl: error: wrong secret: this node and %s do not have the same one\n"
 		 "paxosctl: hint: Give all nodes the same secret, and restart the one that differs.",
 		 address_text(peer));
@@ -105,7 +138,7 @@ ask(Address peer)
 		answer.can_add = field_is_true(row, 0, "can_write");
 		answer.obstacle = answer.can_add ? "it is in a cluster" : field(row, 0, "why");
 	}
-	else if (!equal(field(row, 0, "peers"), container.peers_text))
+	else if (!equal_ignoring_case(field(row, 0, "peers"), container.peers_text))
 		answer.obstacle = "it has another PAXOS_PEERS";
 	else if (container.self == container.peers && read_stage() == STAGE_NEW &&
 			 equal(field(row, 0, "stage"), stage_name(STAGE_EXISTING)))
@@ -156,9 +189,7 @@ discard_initial_data(Address address)
 		wait_for(error);
 	note("paxosctl: replacing the new database \"%s\" and its roles with the cluster's",
 		 container.database);
-	use_database("template1");
-	execute(server.conn, "SET client_min_messages = warning");
-	execute(server.conn, "DROP DATABASE IF EXISTS %s WITH (FORCE)", quote_name(container.database));
+	drop_database();
 	roles = query(
 		server.conn,
 		format("SELECT unnest(%s) AS name", user_roles(server.conn, "rolname <> session_user")),
@@ -230,6 +261,7 @@ become_member(const char *state)
 static void
 open_to_clients(void)
 {
+	require_superuser("open this node to clients");
 	if (read_stage() == STAGE_FORMING)
 	{
 		execute(server.conn, "SELECT paxos.replicate_database()");
@@ -253,8 +285,40 @@ update_extension(void)
 	if (!query_is_true(server.conn, "SELECT protocol_version = protocol_speaks FROM paxos.status",
 					   NO_PARAMETERS))
 		wait_for("all members to run the new version, before the extension is updated");
+	require_superuser("update the extension");
 	execute(server.conn, "SET lock_timeout = '1s'; ALTER EXTENSION paxos_ext UPDATE");
 	note("paxosctl: the extension has been updated");
+}
+
+/* Unless another member can write, this volume may have the only data that is left. */
+static _Noreturn void
+report_exclusion(const char *state)
+{
+	bool is_quarantined = equal(state, "fenced");
+	const char *hint =
+		is_quarantined
+			? "No other member can write, so keep this volume.  If it was copied after the node last stopped, "
+			  "and the original stays unused, run \"SELECT paxos_trust_node(true)\" here.  Otherwise start the "
+			  "other nodes, or see \"paxosctl recover\"."
+			: "No other member can write, so keep this volume.  Start the other nodes.";
+
+	for (const Address *peer = container.peers; peer->host != NULL; peer++)
+	{
+		if (peer != container.self && ask(*peer).can_add)
+			hint = "Run \"paxosctl doctor\", or start the container with an empty volume.";
+	}
+	fail(EXIT_ERROR, query_value(server.conn, "SELECT why FROM paxos.status", NO_PARAMETERS), hint,
+		 "this node has been %s", is_quarantined ? "quarantined" : "removed");
+}
+
+/* An interrupted DROP DATABASE leaves one that accepts no connection. */
+static void
+finish_discarding(void)
+{
+	if (read_stage() == STAGE_NEW && try_log_in("template1") &&
+		query_is_true(server.conn, "SELECT datconnlimit = -2 FROM pg_database WHERE datname = $1",
+					  PARAMETERS(container.database)))
+		drop_database();
 }
 
 void
@@ -263,19 +327,16 @@ form_or_join(void)
 	const Member *self;
 	const char *state;
 
-	use_container_login();
 	options.address = address_text(*container.self);
-	open_server(container.database);
-	if (server.data_directory == NULL)
-		fail(EXIT_ERROR, NULL, "Check POSTGRES_USER.", "role \"%s\" is not a superuser",
-			 container.superuser);
+	finish_discarding();
+	log_in();
 	state = equal(server.database, container.database) ? node_state() : "no extension";
 	if (equal(state, "fenced") || equal(state, "removed"))
-		fail(EXIT_ERROR, query_value(server.conn, "SELECT why FROM paxos.status", NO_PARAMETERS),
-			 "Run \"paxosctl doctor\", or start the container with an empty volume.",
-			 "this node has been %s", equal(state, "fenced") ? "quarantined" : "removed");
+		report_exclusion(state);
 	if (!equal(state, "member"))
 	{
+		require_superuser("form or join a cluster");
+
 		/* It has left its cluster. */
 		if (read_stage() == STAGE_OPEN)
 			enter_stage(STAGE_EXISTING);

@@ -10,6 +10,7 @@
 #include "commands.h"
 #include "variables.h"
 #include "files.h"
+#include "login.h"
 #include "options.h"
 #include "report.h"
 #include "server.h"
@@ -32,7 +33,7 @@ check_can_write(void)
 	const char *why = "This node has not finished joining its cluster.";
 	const char *stage;
 
-	open_server(container.database);
+	log_in_to_look();
 	stage =
 		query_value(server.conn, "SELECT nullif(current_setting('" STAGE_SETTING "', true), '')",
 					NO_PARAMETERS);
@@ -58,7 +59,8 @@ command_probe(void)
 		fail(EXIT_USAGE, NULL, "The checks are startup, liveness and readiness.",
 			 "unknown check \"%s\"", check);
 	read_login_variables();
-	use_container_login();
+	options.pgdata = container.directory;
+	options.username = container.superusers.values[0];
 
 	/* The initialization scripts have a server of their own. */
 	is_initializing = access(format("%s/" INITIALIZING_FILE, container.directory), F_OK) == 0;

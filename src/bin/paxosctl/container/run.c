@@ -20,8 +20,10 @@
 #include "variables.h"
 #include "drain.h"
 #include "files.h"
+#include "login.h"
 #include "peers.h"
 #include "report.h"
+#include "secret.h"
 #include "server.h"
 #include "volume.h"
 
@@ -35,6 +37,7 @@ static pid_t drainer;
 
 static bool has_started;
 static bool is_stopping;
+static bool is_restarting;
 
 /* After a crash, the file can be that of the previous server. */
 static bool
@@ -52,8 +55,7 @@ static _Noreturn void
 drain(void)
 {
 	alarm((unsigned) container.drain_seconds + HAND_OVER_SECONDS);
-	use_container_login();
-	open_server(container.database);
+	log_in();
 	if (!equal(server.database, container.database) || !equal(node_state(), "member"))
 		finish(EXIT_OK);
 	note("paxosctl: draining");
@@ -76,6 +78,44 @@ stop(int signal_number)
 		drain();
 }
 
+static bool
+is_told_to_stop(void)
+{
+	sigset_t pending;
+
+	return sigpending(&pending) == 0 &&
+		   (sigismember(&pending, SIGTERM) || sigismember(&pending, SIGINT) ||
+			sigismember(&pending, SIGQUIT));
+}
+
+static void
+start_server(void)
+{
+	char **command;
+
+	configure_node();
+	command = server_command();
+	if (is_told_to_stop())
+		finish(EXIT_OK);
+	has_started = is_restarting = false;
+	if ((postmaster = start_child(SIGINT)) == 0)
+		become_program(command);
+}
+
+/* The joiner has found that the cluster's database has another name (peers.c). */
+static void
+restart_if_renamed(void)
+{
+	const char *database = read_file(DATABASE_FILE);
+
+	if (is_stopping || !equal(database, container.former_database) ||
+		equal(database, container.database))
+		return;
+	container.database = container.former_database;
+	is_restarting = true;
+	kill(postmaster, SIGINT);
+}
+
 /* The first process also inherits the orphans of the container. */
 static void
 reap_children(void)
@@ -89,10 +129,15 @@ reap_children(void)
 			fail(EXIT_ERROR, NULL, NULL, "the server has %s %d",
 				 WIFEXITED(status) ? "exited with code" : "been terminated by signal",
 				 WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status));
-		if (child == postmaster)
+		if (child == postmaster && (is_stopping || !is_restarting))
 			finish(EXIT_OK);
+		if (child == postmaster)
+			start_server();
 		if (child == joiner)
+		{
 			joiner = 0;
+			restart_if_renamed();
+		}
 		if (child == drainer)
 		{
 			drainer = 0;
@@ -101,23 +146,12 @@ reap_children(void)
 	}
 }
 
-static bool
-is_told_to_stop(void)
-{
-	sigset_t pending;
-
-	return sigpending(&pending) == 0 &&
-		   (sigismember(&pending, SIGTERM) || sigismember(&pending, SIGINT) ||
-			sigismember(&pending, SIGQUIT));
-}
-
 void
 command_run(void)
 {
 	static const int handled[] = {SIGCHLD, SIGHUP, SIGINT, SIGQUIT, SIGTERM};
 	const struct timespec tick = {.tv_nsec = 50L * 1000 * 1000};
 	sigset_t signals;
-	char **command;
 
 	sigemptyset(&signals);
 	for (int i = 0; i < lengthof(handled); i++)
@@ -125,12 +159,10 @@ command_run(void)
 	sigprocmask(SIG_BLOCK, &signals, NULL);
 
 	read_container_variables();
+	read_secret();
 	prepare_volume();
-	command = server_command();
-	if (is_told_to_stop())
-		return;
 	unsetenv("POSTGRES_PASSWORD");
-	postmaster = start_program(command, SIGINT);
+	start_server();
 
 	for (;;)
 	{

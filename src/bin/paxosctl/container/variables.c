@@ -4,32 +4,27 @@
  *
  * The variables POSTGRES_* mean what they mean in the official image of PostgreSQL.
  *
- * The shared secret is only turned into the key of the certificate authority.  It is not stored, sent
- * or passed to another program, and no message may include it.
+ * A file is read alike however it was saved.  Version 1.3 took a byte order mark, a CR or a space for a part of the value, and made
+ * keys, roles and databases from that.  So a value has several readings.  The first is for whatever is new.
  */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
-#include "certificate.h"
 #include "cluster.h"
 #include "variables.h"
 #include "files.h"
 #include "options.h"
 #include "report.h"
 
-/* Whoever can connect sees the authority's public key, and can test guesses of the secret against it. */
-#define MIN_SECRET_LENGTH 32
-#define SECRET_HINT "Give all nodes the same file, with the output of \"openssl rand -hex 32\"."
-
 #define DEFAULT_DRAIN_SECONDS 30
 #define MAX_DRAIN_SECONDS 86400
 
 Container container;
 
-/* NULL also if it is empty. */
-static const char *
+const char *
 variable(const char *name)
 {
 	const char *value = getenv(name);
@@ -37,31 +32,99 @@ variable(const char *name)
 	return value != NULL && value[0] != '\0' ? value : NULL;
 }
 
+static void
+add_reading(Readings *readings, const char *value)
+{
+	for (int i = 0; i < readings->n; i++)
+	{
+		if (equal(readings->values[i], value))
+			return;
+	}
+	if (value != NULL)
+		readings->values[readings->n++] = value;
+}
+
+static Readings
+only(const char *value)
+{
+	return (Readings){{value}, value != NULL};
+}
+
 /* The message has no path, in case the variable holds the secret itself. */
-static char *
+static Buffer
 file_named_by(const char *name)
 {
-	char *text;
-
 	if (access(variable(name), R_OK) != 0)
 		fail(EXIT_USAGE, NULL, NULL, "could not read the file that %s names: %s", name,
 			 strerror(errno));
-	text = read_file(variable(name));
-	for (size_t n = strlen(text); n > 0 && text[n - 1] == '\n'; n--)
-		text[n - 1] = '\0';
-	return text;
+	return read_bytes(variable(name));
 }
 
-static const char *
-variable_or_file(const char *name, const char *otherwise)
+/* The last reading is for a file that has been saved again since, without its mark. */
+Readings
+readings_of_file(const char *name, Tidy tidy)
+{
+	Buffer bytes = file_named_by(name);
+	const char *text = saved_text(bytes);
+	Readings readings = {0};
+
+	for (size_t n = strlen(bytes.data); n > 0 && bytes.data[n - 1] == '\n'; n--)
+		bytes.data[n - 1] = '\0';
+	add_reading(&readings, text != NULL ? tidy(text) : NULL);
+	add_reading(&readings, bytes.data);
+	add_reading(&readings, text != NULL ? format(BYTE_ORDER_MARK "%s", tidy(text)) : NULL);
+	return readings;
+}
+
+/* initdb takes no more of a password.  Its spaces count. */
+static char *
+first_line(const char *text)
+{
+	return format("%.*s", (int) strcspn(text, "\n"), text);
+}
+
+static Readings
+variable_or_file(const char *name, Tidy tidy, Readings otherwise)
 {
 	const char *of_file = format("%s_FILE", name);
 
 	if (variable(name) != NULL && variable(of_file) != NULL)
 		fail(EXIT_USAGE, NULL, NULL, "cannot specify both %s and %s", name, of_file);
 	if (variable(of_file) != NULL)
-		return file_named_by(of_file);
-	return variable(name) != NULL ? format("%s", variable(name)) : otherwise;
+		return readings_of_file(of_file, tidy);
+	return variable(name) != NULL ? only(format("%s", variable(name))) : otherwise;
+}
+
+/* Kubernetes makes variables from files, with their line ends. */
+static void
+read_password(void)
+{
+	const char *given = variable("POSTGRES_PASSWORD");
+
+	container.passwords = variable_or_file("POSTGRES_PASSWORD", first_line, only(NULL));
+	if (given == NULL)
+		return;
+	container.passwords = only(format("%.*s", (int) strcspn(given, "\r\n"), given));
+	add_reading(&container.passwords, format("%s", given));
+}
+
+/* Version 1.3 has refused a name with a CR. */
+static void
+read_database(void)
+{
+	const char *path = format("%s/" DATABASE_FILE, container.directory);
+	Readings names = options.database != NULL
+						 ? only(options.database)
+						 : variable_or_file("POSTGRES_DB", trimmed, container.superusers);
+
+	container.database = names.values[0];
+	for (int i = names.n - 1; i > 0; i--)
+	{
+		if (strpbrk(names.values[i], "\r\n") == NULL)
+			container.former_database = names.values[i];
+	}
+	if (access(path, R_OK) == 0 && equal(read_file(path), container.former_database))
+		container.database = container.former_database;
 }
 
 void
@@ -73,12 +136,11 @@ read_login_variables(void)
 		fail(EXIT_USAGE, NULL, "Set PGDATA.", "no data directory specified");
 	container.directory =
 		directory[0] == '/' ? directory : format("%s/%s", realpath(".", NULL), directory);
-	container.superuser =
-		options.username != NULL ? options.username : variable_or_file("POSTGRES_USER", "postgres");
-	container.database = options.database != NULL
-							 ? options.database
-							 : variable_or_file("POSTGRES_DB", container.superuser);
-	container.password = variable_or_file("POSTGRES_PASSWORD", NULL);
+	container.superusers = options.username != NULL
+							   ? only(options.username)
+							   : variable_or_file("POSTGRES_USER", trimmed, only("postgres"));
+	read_database();
+	read_password();
 }
 
 static void
@@ -117,8 +179,9 @@ find_self(void)
 		name = host_name;
 	for (const Address *peer = container.peers; peer->host != NULL; peer++)
 	{
-		if (equal(name, peer->host) || equal(name, address_text(*peer)) ||
-			equal(name, default_member_name(*peer)))
+		if (equal_ignoring_case(name, peer->host) ||
+			equal_ignoring_case(name, address_text(*peer)) ||
+			equal_ignoring_case(name, default_member_name(*peer)))
 		{
 			container.self = peer;
 			matches++;
@@ -129,22 +192,6 @@ find_self(void)
 			 "Set PAXOS_NAME to this node's entry in PAXOS_PEERS.",
 			 "this node's name \"%s\" matches %s of the peers", name,
 			 matches == 0 ? "none" : "several");
-}
-
-static void
-read_secret(void)
-{
-	char *text;
-	char *secret;
-
-	if (variable("PAXOS_SECRET_FILE") == NULL)
-		fail(EXIT_USAGE, NULL, SECRET_HINT, "PAXOS_SECRET_FILE is not set");
-	text = file_named_by("PAXOS_SECRET_FILE");
-	secret = trimmed(text);
-	if (strlen(secret) < MIN_SECRET_LENGTH)
-		fail(EXIT_USAGE, NULL, SECRET_HINT, "the secret has fewer than %d characters",
-			 MIN_SECRET_LENGTH);
-	container.authority_key = key_from_secret(secret);
 }
 
 static void
@@ -164,17 +211,57 @@ read_container_variables(void)
 	read_login_variables();
 	read_peers();
 	find_self();
-	read_secret();
 	read_drain_timeout();
 	(void) addresses_in_variable("PAXOS_SERVICE_NAMES");
 }
 
-void
-use_container_login(void)
+/* ---- the files of the initialization ---- */
+
+typedef struct InitialFile
 {
-	options.pgdata = container.directory;
-	options.username = container.superuser;
-	options.database = container.database;
-	if (container.password != NULL && setenv("PGPASSWORD", container.password, 0) != 0)
-		fail_system("could not set PGPASSWORD");
+	const char *variable;
+	Tidy tidy;
+	bool can_be_empty;
+} InitialFile;
+
+static const InitialFile initial_files[] = {{"POSTGRES_DB_FILE", trimmed, false},
+											{"POSTGRES_INITDB_ARGS_FILE", trimmed, true},
+											{"POSTGRES_PASSWORD_FILE", first_line, true},
+											{"POSTGRES_USER_FILE", trimmed, false}};
+
+void
+check_initial_files(void)
+{
+	for (const InitialFile *f = initial_files; f < initial_files + lengthof(initial_files); f++)
+	{
+		const char *text =
+			variable(f->variable) != NULL ? saved_text(file_named_by(f->variable)) : "-";
+
+		if (text == NULL)
+			fail(EXIT_USAGE, NULL, "Save it as UTF-8.", "the file that %s names is not text",
+				 f->variable);
+		if (!f->can_be_empty && f->tidy(text)[0] == '\0')
+			fail(EXIT_USAGE, NULL, NULL, "the file that %s names is empty", f->variable);
+	}
+}
+
+/* The copies are in memory, because one has a password, and the root file system can be read-only. */
+void
+substitute_initial_files(void)
+{
+	for (int i = 0; i < lengthof(initial_files); i++)
+	{
+		const char *name = initial_files[i].variable;
+		Buffer bytes = variable(name) != NULL ? file_named_by(name) : (Buffer){0};
+		const char *text = bytes.data != NULL ? saved_text(bytes) : NULL;
+		int fd;
+
+		text = text != NULL ? initial_files[i].tidy(text) : NULL;
+		if (text == NULL || equal(bytes.data, text) || equal(bytes.data, format("%s\n", text)))
+			continue;
+		fd = memfd_create(name, 0);
+		if (fd < 0 || dprintf(fd, "%s\n", text) < 0 ||
+			setenv(name, format("/proc/self/fd/%d", fd), 1) != 0)
+			fail_system("could not copy the file that %s names", name);
+	}
 }

@@ -20,14 +20,15 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "certificate.h"
 #include "child.h"
 #include "configuration.h"
 #include "variables.h"
 #include "files.h"
+#include "guards.h"
 #include "options.h"
 #include "plan.h"
 #include "report.h"
+#include "secret.h"
 #include "server.h"
 #include "stage.h"
 #include "volume.h"
@@ -132,17 +133,23 @@ try_to_mark(void)
 static void
 run_initialization(char **command, bool is_empty)
 {
-	pid_t child = start_program(command, SIGTERM);
+	pid_t child = start_child(SIGTERM);
 	bool needs_marker = is_empty;
 	pid_t ended;
 	int status = 0;
 
+	if (child == 0 && options.init_command != NULL)
+		substitute_initial_files();
+	if (child == 0)
+		become_program(command);
 	do
 	{
 		ended = waitpid(-1, &status, needs_marker ? WNOHANG : 0);
 		if (ended < 0 && errno != EINTR)
 			fail_system("could not wait for \"%s\"", command[0]);
 		needs_marker = needs_marker && !try_to_mark();
+		if (is_empty && !needs_marker)
+			lock_volume();
 		if (ended == 0)
 			pause_briefly();
 	} while (ended != child);
@@ -157,14 +164,15 @@ run_initdb(void)
 	Buffer command = {0};
 	int ends[2];
 
-	if (container.password == NULL)
+	if (container.passwords.n == 0 || container.passwords.values[0][0] == '\0')
 		fail(EXIT_USAGE, NULL, "Set POSTGRES_PASSWORD_FILE or POSTGRES_PASSWORD.",
 			 "the superuser has no password");
 	become_owner();
-	if (pipe(ends) != 0 || dprintf(ends[1], "%s\n", container.password) < 0 || close(ends[1]) != 0)
+	if (pipe(ends) != 0 || dprintf(ends[1], "%s\n", container.passwords.values[0]) < 0 ||
+		close(ends[1]) != 0)
 		fail_system("could not pass the password to initdb");
 	add_word(&command, program("initdb"));
-	add_word(&command, format("--username=%s", container.superuser));
+	add_word(&command, format("--username=%s", container.superusers.values[0]));
 	add_word(&command, format("--pwfile=/dev/fd/%d", ends[0]));
 	add_word(&command, "--auth=scram-sha-256");
 	add_word(&command, "--encoding=UTF8");
@@ -194,35 +202,29 @@ initialize(bool is_empty)
 
 /* ---- a node's files ---- */
 
-/* Another database would get a second cluster, and another key would cut the node off. */
+/* Another database would get a second cluster. */
 static void
-check_same_cluster(void)
+check_same_database(void)
 {
 	const char *database = read_file(DATABASE_FILE);
 
-	if (!is_signed_with(read_certificate(AUTHORITY_CERTIFICATE_FILE), container.authority_key))
-		fail(EXIT_ERROR, "The cluster of this volume has another one.",
-			 "Check the file that PAXOS_SECRET_FILE names.  A cluster's secret cannot be changed.",
-			 "wrong secret");
 	if (database != NULL && !equal(database, container.database))
 		fail(EXIT_ERROR, NULL, "Check POSTGRES_DB.",
 			 "the cluster of this volume has database \"%s\", not \"%s\"", database,
 			 container.database);
 }
 
-static void
-write_if_different(const char *path, const char *text)
-{
-	if (!equal(read_file(path), text))
-		write_file(path, text);
-}
-
 void
 prepare_volume(void)
 {
 	bool is_empty = !exists("PG_VERSION");
-	const char *hba_file;
 
+	lock_volume();
+	if (is_empty)
+	{
+		check_no_data_nearby();
+		check_initial_files();
+	}
 	if (exists(INITIALIZING_FILE))
 		fail(EXIT_ERROR, "It was interrupted, or a script has failed.",
 			 "Empty the volume.  To use it as it is, remove the file " INITIALIZING_FILE " in it.",
@@ -230,6 +232,7 @@ prepare_volume(void)
 	if (setenv("PGDATA", container.directory, 1) != 0)
 		fail_system("could not set PGDATA");
 	initialize(is_empty);
+	lock_volume();
 	become_owner();
 	if (chdir(container.directory) != 0)
 		fail_system("could not enter directory \"%s\"", container.directory);
@@ -241,13 +244,27 @@ prepare_volume(void)
 	remove_file(INITIALIZING_FILE);
 
 	if (read_stage() > STAGE_EXISTING)
-		check_same_cluster();
-	if (!is_signed_with(read_authority(), container.authority_key))
-		create_authority_with_key(container.authority_key);
-	write_if_different(DATABASE_FILE, container.database);
-	issue_node_certificate(container.self->host);
-	hba_file = users_setting("hba_file");
-	write_if_different(hba_file, hba_file_for_members(hba_file, container.database));
+		check_same_database();
+	install_secret();
+}
+
+/* A copy in the volume would not follow changes of the user's file. */
+void
+configure_node(void)
+{
+	const char *path = users_setting("hba_file");
+	const char *text = hba_file_for_members(path, container.database);
+	const char *error = equal(read_file(path), text) ? NULL : try_write_file(path, text);
+
+	if (error != NULL)
+	{
+		note("paxosctl: error: %s\n"
+			 "paxosctl: hint: If \"%s\" is read-only, put these lines at its beginning:\n%s",
+			 error, path, trimmed(hba_lines_for_members(container.database)));
+		finish(EXIT_ERROR);
+	}
+	if (!equal(read_file(DATABASE_FILE), container.database))
+		write_file(DATABASE_FILE, container.database);
 }
 
 /* ---- the server ---- */

@@ -1,0 +1,23 @@
+/*
+ * secret.h
+ *	  The nodes' shared secret.
+ */
+#ifndef PAXOSCTL_SECRET_H
+#define PAXOSCTL_SECRET_H
+
+#include <stdbool.h>
+
+#include <openssl/x509.h>
+
+/* Call it before giving up root. */
+extern void read_secret(void);
+
+/* Gives the data directory the secret's authority, and a new certificate.  Exits if its cluster has another secret. */
+extern void install_secret(void);
+
+extern bool is_of_our_secret(X509 *certificate);
+
+/* Returns whether this node has changed to the authority of a peer's certificate.  The server must then be reloaded. */
+extern bool follow_authority_of(X509 *certificate);
+
+#endif /* PAXOSCTL_SECRET_H */
