@@ -1,7 +1,7 @@
 # Three nodes on one machine (docs/containers.md).  In this directory:
 #
-#   (umask 077; openssl rand -hex 32 >cluster.secret; openssl rand -hex 16 >password.secret)
-#   echo BASE=docker.io/library/postgres:18-trixie >.env
+#   for f in cluster.secret password.secret; do [ -s $f ] || (umask 077; openssl rand -hex 32 >$f); done
+#   [ -e .env ] || echo BASE=docker.io/library/postgres:18-trixie >.env
 #   docker compose up --wait
 name: paxos
 
@@ -15,6 +15,7 @@ x-node: &node
   environment:
     PAXOS_PEERS: db1,db2,db3
     PAXOS_SECRET_FILE: /run/secrets/cluster
+    PAXOS_ACCEPT_SECRET: ${PAXOS_ACCEPT_SECRET:-}
     PAXOS_SERVICE_NAMES: localhost,127.0.0.1
     POSTGRES_DB: app
     POSTGRES_USER: app
