@@ -414,3 +414,22 @@ paxos_key_of_values(const PaxosKeys *keys, const Datum *values)
 
 	return key_of(keys, primary(keys), values, none);
 }
+
+bool
+paxos_key_is_coarse(Relation rel, Relation index)
+{
+	KeyIndex k;
+
+	describe(&k, rel, index);
+	return k.coarse;
+}
+
+uint64
+paxos_key_in_index(const PaxosKeys *keys, Relation rel, Relation index, const Datum *values)
+{
+	static const bool none[INDEX_MAX_KEYS] = {false};
+	KeyIndex k;
+
+	describe(&k, rel, index);
+	return key_of(keys, &k, values, none);
+}

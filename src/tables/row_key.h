@@ -34,6 +34,11 @@ extern int paxos_keys_of_row(const PaxosKeys *keys, TupleTableSlot *row, uint64 
 extern uint64 paxos_key_of_row(const PaxosKeys *keys, TupleTableSlot *row);
 extern uint64 paxos_key_of_values(const PaxosKeys *keys, const Datum *values);
 
+/* Do all rows share one key in this unique index?  And the key of values that are not null. */
+extern bool paxos_key_is_coarse(Relation rel, Relation index);
+extern uint64 paxos_key_in_index(const PaxosKeys *keys, Relation rel, Relation index,
+								 const Datum *values);
+
 /* ---- for other keys of rows (row_locks/lock_key.c) ---- */
 
 /* Adds the columns that an index uses to a set, as pull_varattnos() would; and compares such columns. */

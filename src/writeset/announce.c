@@ -520,14 +520,20 @@ read_key(PaxosCaptureTable *t, uint64 key)
 	}
 }
 
-void
-paxos_writeset_read_row(Oid relid, const Datum *key)
+const PaxosCaptureTable *
+paxos_writeset_looks_up(Oid relid)
 {
 	PaxosCaptureTable *t = paxos_capture_find(relid);
 
 	if (t == NULL || t->keys == NULL)
 		elog(ERROR, "a read of table %u was not announced", relid);
-	read_key(t, paxos_key_of_values(t->keys, key));
+	return (t->hold & PAXOS_TABLE_READ) != 0 ? NULL : t;
+}
+
+void
+paxos_writeset_read_key(Oid relid, uint64 key)
+{
+	read_key(paxos_capture_find(relid), key);
 }
 
 bool

@@ -42,12 +42,13 @@ extern void paxos_writeset_foreign(void);
 
 /*
  * In a SERIALIZABLE transaction a statement reads all of a consensus table; or it looks up
- * rows by their primary key (true: if it is worth while to say which), and has looked up
- * this one.
+ * rows by unique keys (true: if it is worth while to say which).  For each lookup it then gets the
+ * table, or NULL if all of it has been read meanwhile, and names the keys (writeset/lookup.c).
  */
 extern void paxos_writeset_read_all(Oid relid);
 extern bool paxos_writeset_reads(Oid relid);
-extern void paxos_writeset_read_row(Oid relid, const Datum *key);
+extern const struct PaxosCaptureTable *paxos_writeset_looks_up(Oid relid);
+extern void paxos_writeset_read_key(Oid relid, uint64 key);
 
 /*
  * INSERT ... ON CONFLICT in such a transaction reads the rows that have the unique keys of those it

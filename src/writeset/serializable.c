@@ -5,9 +5,9 @@
  *
  * All that such a transaction reads, it reads from one snapshot, which is the state
  * behind some slot; at its own slot it must be what it would read there.  So the set names
- * the snapshot's slot, and what was read: rows by their primary key - also those that
+ * the snapshot's slot, and what was read: rows by a unique key (writeset/lookup.c) - also those that
  * were not there - where an index scan looks them up by all columns of it, and
- * otherwise the table (but not where a scan's own condition says the same of the primary
+ * otherwise the table (but not where a scan's own condition says the same of such a
  * key).  A transaction that changes nothing is not proposed: what one snapshot
  * shows, is a state that there has been.
  *
@@ -48,6 +48,7 @@
 #include "tables/table.h"
 #include "values/value_text.h"
 #include "writeset/capture.h"
+#include "writeset/lookup.h"
 #include "writeset/serializable.h"
 
 /* A longer list of values is a read of the table. */
@@ -119,7 +120,7 @@ equated(const Lookup *l, int column)
 	return NULL;
 }
 
-/* Does the node look up rows by their whole primary key? */
+/* Does the node look up rows by a whole unique key? */
 static bool
 is_lookup(PlanState *state)
 {
@@ -132,7 +133,7 @@ is_lookup(PlanState *state)
 	l = lookup_of(state);
 	if (l.index == NULL || rel == NULL)
 		return false;
-	if (RelationGetRelid(l.index) != PaxosPrimaryKeyIndex(rel))
+	if (!paxos_lookup_is_possible(rel, l.index))
 		return false;
 	for (int i = 0; i < IndexRelationGetNumberOfKeyAttributes(l.index); i++)
 	{
@@ -162,7 +163,7 @@ as_type(Oid type, ScanKey key, Datum *value)
 
 /* One of several.  This comes by for each row found. */
 static void
-tell_any(Oid relid, Oid type, ScanKey key)
+tell_any(Relation rel, Relation index, ScanKey key, Snapshot snapshot)
 {
 	ArrayType *array = DatumGetArrayTypeP(key->sk_argument);
 	int16 len;
@@ -176,13 +177,13 @@ tell_any(Oid relid, Oid type, ScanKey key)
 	deconstruct_array(array, ARR_ELEMTYPE(array), len, byval, align, &values, &isnull, &n);
 	if (n > MOST_OF_A_LIST)
 	{
-		paxos_writeset_read_all(relid);
+		paxos_writeset_read_all(RelationGetRelid(rel));
 		return;
 	}
 	for (int i = 0; i < n; i++)
 	{
-		if (!isnull[i] && as_type(type, key, &values[i]))
-			paxos_writeset_read_row(relid, &values[i]);
+		if (!isnull[i] && as_type(index->rd_opcintype[0], key, &values[i]))
+			paxos_lookup_record(rel, index, &values[i], snapshot);
 	}
 	pfree(values);
 	pfree(isnull);
@@ -192,7 +193,7 @@ tell_any(Oid relid, Oid type, ScanKey key)
 static void
 tell(PlanState *state, Lookup l)
 {
-	Oid relid = RelationGetRelid(((ScanState *) state)->ss_currentRelation);
+	Relation rel = ((ScanState *) state)->ss_currentRelation;
 	Datum values[INDEX_MAX_KEYS];
 
 	for (int i = 0; i < IndexRelationGetNumberOfKeyAttributes(l.index); i++)
@@ -203,14 +204,14 @@ tell(PlanState *state, Lookup l)
 			return; /* nothing equals it */
 		if ((key->sk_flags & SK_SEARCHARRAY) != 0)
 		{
-			tell_any(relid, l.index->rd_opcintype[i], key);
+			tell_any(rel, l.index, key, state->state->es_snapshot);
 			return;
 		}
 		values[i] = key->sk_argument;
 		if (!as_type(l.index->rd_opcintype[i], key, &values[i]))
 			return; /* and no value of the column this one */
 	}
-	paxos_writeset_read_row(relid, values);
+	paxos_lookup_record(rel, l.index, values, state->state->es_snapshot);
 }
 
 /* ------------------------------------------------------------------
@@ -336,12 +337,31 @@ condition_on(List *conditions, Relation index, int column, Index rti, EState *es
 }
 
 static bool
-names_rows(PlanState *state, Lookup *l, ScanKey keys)
+names_values_of(PlanState *state, List *conditions, Oid index, bool tells)
+{
+	ScanKeyData keys[INDEX_MAX_KEYS];
+	Lookup l = {keys, 0, index_open(index, AccessShareLock)};
+	bool all = paxos_lookup_is_possible(((ScanState *) state)->ss_currentRelation, l.index);
+
+	l.n_keys = IndexRelationGetNumberOfKeyAttributes(l.index);
+	for (int i = 0; i < l.n_keys && all; i++)
+		all = condition_on(conditions, l.index, i, ((Scan *) state->plan)->scanrelid, state->state,
+						   &keys[i]);
+	if (all && tells)
+		tell(state, l);
+	index_close(l.index, NoLock);
+	return all;
+}
+
+/* With 'tells', it also records them. */
+static bool
+names_rows(PlanState *state, bool tells)
 {
 	Relation rel = ((ScanState *) state)->ss_currentRelation;
 	List *conditions = state->plan->qual;
-	bool all = true;
+	List *indexes;
 	Oid primary;
+	ListCell *lc;
 
 	if (!IsA(state, SeqScanState) && !IsA(state, BitmapHeapScanState))
 		return false;
@@ -352,17 +372,16 @@ names_rows(PlanState *state, Lookup *l, ScanKey keys)
 	if (conditions == NIL || rel == NULL || contain_volatile_functions((Node *) conditions) ||
 		contain_subplans((Node *) conditions))
 		return false;
+	indexes = RelationGetIndexList(rel);
 	primary = PaxosPrimaryKeyIndex(rel);
-	if (!OidIsValid(primary))
-		return false;
-	l->index = index_open(primary, AccessShareLock);
-	l->keys = keys;
-	l->n_keys = IndexRelationGetNumberOfKeyAttributes(l->index);
-	for (int i = 0; i < l->n_keys && all; i++)
-		all = condition_on(conditions, l->index, i, ((Scan *) state->plan)->scanrelid, state->state,
-						   &keys[i]);
-	index_close(l->index, NoLock);
-	return all;
+	if (OidIsValid(primary))
+		indexes = lcons_oid(primary, list_delete_oid(indexes, primary));
+	foreach (lc, indexes)
+	{
+		if (names_values_of(state, conditions, lfirst_oid(lc), tells))
+			return true;
+	}
+	return false;
 }
 
 /* ------------------------------------------------------------------
@@ -396,8 +415,6 @@ walk(PlanState *state, void *context)
 {
 	Walk *w = context;
 	Index rti = 0;
-	ScanKeyData keys[INDEX_MAX_KEYS];
-	Lookup l;
 
 	if (state == NULL)
 		return false;
@@ -423,12 +440,16 @@ walk(PlanState *state, void *context)
 	}
 	if (rti > 0 && w->watch && !w->whole[rti] && is_lookup(state))
 		watch_lookup(state);
-	else if (rti > 0 && w->watch && !w->whole[rti] && names_rows(state, &l, keys))
-		tell(state, l);
+	else if (rti > 0 && w->watch && !w->whole[rti])
+	{
+		/* An index can have been marked invalid since the first time. */
+		if (!names_rows(state, true))
+			paxos_writeset_read_all(RelationGetRelid(((ScanState *) state)->ss_currentRelation));
+	}
 	else if (rti > 0 && !w->watch)
 	{
 		w->seen[rti] = true;
-		if (!is_lookup(state) && !names_rows(state, &l, keys))
+		if (!is_lookup(state) && !names_rows(state, false))
 			w->whole[rti] = true;
 	}
 	return planstate_tree_walker(state, walk, w);

@@ -114,6 +114,38 @@ lost("EXECUTE r(1)", $few, 'of a parameter');
 kept("EXECUTE r(2)", $few, 'another');
 $s->query("RESET ALL");
 
+# Other unique keys.  Beside an expression index, an update under row locks notes the primary key alone.
+$other->query("SET paxos.row_locks = cluster");
+for my $table ('plain', 'mixed', 'keyless')
+{
+	my $key = $table eq 'keyless' ? '' : 'PRIMARY KEY';
+	$other->query("CREATE TABLE $table (id int $key, email text UNIQUE, nick text, gone bool, v int) USING paxos");
+	$other->query("CREATE UNIQUE INDEX ON $table (nick) WHERE gone IS NULL");
+	$other->query("CREATE UNIQUE INDEX ON $table (lower(email))") if $table eq 'mixed';
+	$other->query("INSERT INTO $table SELECT i, 'e' || i, 'n' || i, NULL, 0 FROM generate_series(1, 9) i");
+	$beside->query("SELECT paxos_barrier()");
+	my $first = "UPDATE $table SET v = v + 1 WHERE id IN (1, -1)";
+	my $id = 10;
+	for my $scan (qw(seqscan indexscan bitmapscan))
+	{
+		$s->query("SET enable_$_ = " . ($_ eq $scan ? 'on' : 'off')) for qw(seqscan indexscan bitmapscan);
+		$id++;
+		kept("SELECT * FROM $table WHERE email = 'e2'", $first, "$table, $scan: another row by a unique key");
+		lost("SELECT email FROM $table WHERE email = 'e1'", $first, 'the same row');
+		lost("SELECT * FROM $table WHERE email IN ('e1', 'e2') AND v < 0", $first, 'hidden by the filter');
+		lost("SELECT * FROM $table WHERE email = 'new$id'", "INSERT INTO $table VALUES ($id, 'new$id')", 'a value that was not there');
+	}
+	$s->query("RESET ALL");
+	lost("SELECT * FROM $table WHERE email = 'e1'", "UPDATE $table SET v = 7 WHERE id = 1", "$table: against the fast path");
+	lost("SELECT * FROM $table WHERE email = 'e0'", "UPDATE $table SET email = 'e0' WHERE id = 3", 'a value that a row gets');
+	lost("SELECT * FROM $table WHERE email = 'e4'", "DELETE FROM $table WHERE id = 4", 'a row that is deleted');
+	$other->query("UPDATE $table SET gone = true WHERE id = 1");
+	$beside->query("SELECT paxos_barrier()");
+	lost("SELECT * FROM $table WHERE nick = 'n1'", $first, 'a row outside of a partial index');
+}
+lost("SELECT * FROM mixed WHERE lower(email) = 'e2'", "UPDATE mixed SET v = 1 WHERE id = 5", 'an expression is the table');
+$other->query("RESET paxos.row_locks");
+
 # What reads the table.
 lost("SELECT count(*) FROM a", "UPDATE a SET v = v + 1 WHERE id = 1900", 'a scan');
 lost("SELECT * FROM a WHERE v = 77", "INSERT INTO a VALUES (6000, 6000)", 'another index');
