@@ -2,7 +2,11 @@
 # extension.  Each statement must give the same rows, command tag and SQLSTATE.  After DDL, a random node must have the same
 # catalog.  At the end all nodes, and one that joins, must have the plain server's dump, rows and sequences, and no alarm.
 #
+# A logical slot on each node must also get the transactions that one on the plain server gets.  test/lib/PaxosDecoded.pm lists
+# what may differ there.  Write sets have another form without wal_level = logical, so seeds 2, 6, 10 and so on do without it.
+#
 # PAXOS_SEED is the first seed, PAXOS_ROUNDS the number of seeds, and PAXOS_STATEMENTS the number of statements for each.
+# With PAXOS_DECODE=1, all seeds decode.
 #
 # Besides @KNOWN, only these differences are tolerated, as harmless:
 # - Rows come in another order.  So a statement that fails for several rows can report another of its errors.
@@ -17,14 +21,15 @@ use strict;
 use warnings;
 
 use PaxosCluster;
+use PaxosDecoded;
 use PaxosRandomSql;
 use PaxosSchemaFile;
 use PaxosWire;
 use Test::More;
 
 my $first_seed = $ENV{PAXOS_SEED} // 1;
-my $rounds = $ENV{PAXOS_ROUNDS} // 1;
-my $statements = $ENV{PAXOS_STATEMENTS} // 800;
+my $rounds = $ENV{PAXOS_ROUNDS} // 2;
+my $statements = $ENV{PAXOS_STATEMENTS} // 450;
 my $major = PaxosCluster::major();
 
 my $ERROR_OF_ROWS = qr/^(?:2[23]|44|P0)/;
@@ -54,7 +59,7 @@ my @KNOWN = (
 	[ qr/^ALTER TABLE .*, (?:ADD|ALTER|DROP|VALIDATE) /, qr/ERROR (?:0A|2|42|55)/, qr/^(?:0A|2|42|55)/ ],
 );
 
-my ($cluster, $plain, @sessions, $reference, @catalog, @history, %count, $role);
+my ($cluster, $plain, @sessions, $reference, $slots, @catalog, @history, %count, $role);
 
 sub pick { my (@choices) = @_; return $choices[ rand @choices ]; }
 
@@ -105,6 +110,7 @@ sub both
 		$sql =~ s/CONCURRENTLY// if $sqlstate =~ $ERROR_OF_ROWS;
 	}
 	my ($expected_sqlstate, $expected_status, $expected) = answer($reference, $sql);
+	$slots->after($history[-1]) if $slots;
 	my $same = $sqlstate ? $sqlstate eq $expected_sqlstate : $got eq $expected;
 	$same ||= $sql =~ /^(?:UPDATE|DELETE|MERGE|COMMIT)/ && $sqlstate =~ $ERROR_OF_ROWS && $expected_sqlstate =~ $ERROR_OF_ROWS;
 	$same ||= known($sql, $got, $expected_sqlstate);
@@ -209,6 +215,14 @@ sub run_statements
 	return 1;
 }
 
+sub compare_slots
+{
+	$cluster->await_equal;
+	my %compared = $slots->compare;
+	$count{"$_ whose decoding was compared"} += $compared{$_} for keys %compared;
+	return;
+}
+
 sub compare_finally
 {
 	($reference, @sessions) = ();
@@ -218,10 +232,21 @@ sub compare_finally
 	return;
 }
 
+sub run_seed
+{
+	my ($seed) = @_;
+	my $complete = run_statements($seed);
+	compare_slots() if $slots;
+	compare_finally() if $complete;
+	return;
+}
+
 for my $seed ($first_seed .. $first_seed + $rounds - 1)
 {
-	($cluster, $plain) = PaxosSchemaFile::start_both("autovacuum = off\njit = off\n");
-	if (!ok(eval { compare_finally() if run_statements($seed); 1 }, "seed $seed: a replicated database behaves like PostgreSQL"))
+	my $decodes = $ENV{PAXOS_DECODE} // $seed % 4 != 2;
+	($cluster, $plain) = PaxosSchemaFile::start_both("autovacuum = off\njit = off\n" . ($decodes ? "wal_level = logical\n" : ''));
+	$slots = $decodes && PaxosDecoded->new($plain->node(1), $cluster->nodes);
+	if (!ok(eval { run_seed($seed); 1 }, "seed $seed: a replicated database behaves like PostgreSQL"))
 	{
 		my ($difference, $file) = ($@, "$cluster->{dir}/statements.sql");
 		open my $out, '>', $file or die "$file: $!\n";
