@@ -101,6 +101,22 @@ is_being_refreshed(Relation rel)
 		   PaxosNewFileSubid(rel) == GetCurrentSubTransactionId();
 }
 
+/* The heap can hide rows from logical decoding only one at a time. */
+static void
+insert_rows(const PaxosApplyTable *t, PaxosNewRows *new)
+{
+	int options = t->insert_options | (is_being_refreshed(t->rel) ? TABLE_INSERT_FROZEN : 0);
+
+	if ((options & TABLE_INSERT_NO_LOGICAL) == 0)
+	{
+		table_multi_insert(t->rel, new->rows, new->n, GetCurrentCommandId(true), options,
+						   new->bulk);
+		return;
+	}
+	for (int i = 0; i < new->n; i++)
+		table_tuple_insert(t->rel, new->rows[i], GetCurrentCommandId(true), options, new->bulk);
+}
+
 void
 paxos_new_rows_store(PaxosApply *apply, PaxosApplyTable *t)
 {
@@ -113,8 +129,7 @@ paxos_new_rows_store(PaxosApply *apply, PaxosApplyTable *t)
 	storing = true;
 	for (int i = 0; i < new->n; i++)
 		paxos_apply_clear_keys(apply, t, new->rows[i]);
-	table_multi_insert(t->rel, new->rows, new->n, GetCurrentCommandId(true),
-					   is_being_refreshed(t->rel) ? TABLE_INSERT_FROZEN : 0, new->bulk);
+	insert_rows(t, new);
 	for (int i = 0; i < new->n; i++)
 	{
 		ResetPerTupleExprContext(apply->estate);

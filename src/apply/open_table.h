@@ -132,6 +132,7 @@ typedef struct PaxosApplyTable
 	BlockNumber known_blocks;      /* it has so many at least */
 	PaxosNextRow next;             /* begun only while a large set is applied */
 	bool all_new;                  /* so are all rows that the set at hand says of it */
+	int insert_options;            /* TABLE_INSERT_NO_LOGICAL while that set rewrites it */
 	struct PaxosNewRows *new_rows; /* that wait to be stored (apply/new_rows.c) */
 	bool replaces;                 /* the row that is inserted is the second half of an update */
 	PaxosFollower *follower;       /* NULL: no column draws from a sequence */

@@ -25,6 +25,7 @@
 #include "access/subtrans.h"
 #include "access/sysattr.h"
 #include "access/tableam.h"
+#include "access/xact.h"
 #include "catalog/index.h"
 #include "executor/executor.h"
 #include "nodes/execnodes.h"
@@ -373,7 +374,7 @@ paxos_apply_store(PaxosApply *apply, PaxosApplyTable *t, bool update)
 		paxos_follow_row(t->follower, update ? t->found : NULL, update ? t->fresh : t->proposed);
 	if (!update)
 	{
-		simple_table_tuple_insert(t->rel, t->proposed);
+		table_tuple_insert(t->rel, t->proposed, GetCurrentCommandId(true), t->insert_options, NULL);
 		paxos_apply_index(apply, t, t->proposed);
 		return;
 	}

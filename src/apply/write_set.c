@@ -697,6 +697,15 @@ find_keyless_rows(Work *w, const PaxosReplicated *r, px_node origin, const Paxos
 	}
 }
 
+/* Only REFRESH empties a materialized view. */
+static bool
+is_rewritten(const PaxosSetTable *table, Oid relid)
+{
+	return (table->hold & PAXOS_TABLE_REWRITTEN) != 0 ||
+		   ((table->hold & PAXOS_TABLE_TRUNCATED) != 0 &&
+			get_rel_relkind(relid) == RELKIND_MATVIEW);
+}
+
 void
 paxos_apply_set(PaxosApply *apply, const PaxosReplicated *r, px_node origin,
 				const PaxosWriteSet *set, const uint64 *changed, int n_changed)
@@ -719,6 +728,9 @@ paxos_apply_set(PaxosApply *apply, const PaxosReplicated *r, px_node origin,
 			continue;
 		tables[i]->all_new =
 			(set->tables[i].hold & PAXOS_TABLE_NEW_ROWS) != 0 && !paxos_new_rows_failed();
+		if (XLogLogicalInfoActive() &&
+			is_rewritten(&set->tables[i], RelationGetRelid(tables[i]->rel)))
+			tables[i]->insert_options = TABLE_INSERT_NO_LOGICAL;
 		if (set->first_part > 0)
 			paxos_next_row_begin(&tables[i]->next, tables[i]->rel);
 	}
@@ -745,6 +757,7 @@ paxos_apply_set(PaxosApply *apply, const PaxosReplicated *r, px_node origin,
 		paxos_new_rows_end(tables[i]);
 		paxos_find_end(tables[i]);
 		tables[i]->all_new = false;
+		tables[i]->insert_options = 0;
 		tables[i]->next = (PaxosNextRow){0};
 		ExecClearTuple(tables[i]->found);
 		ExecClearTuple(tables[i]->proposed);
@@ -850,10 +863,9 @@ paxos_apply_truncate(const PaxosWriteSet *set, const uint64 *changed, int n_chan
 			elog(ERROR, "a certified write set names table " INT64_FORMAT ", which is not here",
 				 set->tables[i].table_id);
 		if (get_rel_relkind(relid) != RELKIND_PARTITIONED_TABLE)
-		{
 			paxos_ddl_empty(relid);
+		if (!is_rewritten(&set->tables[i], relid))
 			emptied[n_emptied++] = relid;
-		}
 
 		/* each node's begins again where it began */
 		if ((set->tables[i].hold & PAXOS_TABLE_RESTARTED) != 0)

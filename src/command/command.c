@@ -94,6 +94,7 @@ StaticAssertDecl(MAX_CONDITIONS <= PG_UINT16_MAX, "a list's length has two bytes
 /* what a table's part in a set can be, before format 3 and before format 5 */
 #define TABLE_ALL_2 0x1ff
 #define TABLE_ALL_4 0x7ff
+#define TABLE_ALL_5 0xfff
 
 /*
  * ---- writing ----
@@ -823,6 +824,7 @@ get_tables(PaxosReader *r, PaxosWriteSet *op)
 {
 	uint16 all = r->version < PAXOS_VERSION_STEPS ? TABLE_ALL_2
 				 : r->version < PAXOS_VERSION_1_3 ? TABLE_ALL_4
+				 : r->version < PAXOS_VERSION_1_4 ? TABLE_ALL_5
 												  : PAXOS_TABLE_ALL;
 
 	op->n_tables = paxos_get_count(r, 2, 8 + 2);

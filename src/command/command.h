@@ -367,7 +367,13 @@ typedef enum PaxosHold
  * (writeset/in_order.c).  The key of an update is the one before it.
  */
 #define PAXOS_TABLE_IN_ORDER 0x800
-#define PAXOS_TABLE_ALL 0xfff
+
+/*
+ * (Since format 6) In a step: the table is emptied, or gets its rows back, only because they are stored again.  Logical
+ * decoding skips that, and nothing else depends on it (ddl/origin/rewrite.c).
+ */
+#define PAXOS_TABLE_REWRITTEN 0x1000
+#define PAXOS_TABLE_ALL 0x1fff
 
 /* A table with no other part has nothing done to it. */
 #define PAXOS_TABLE_ONLY_READ (PAXOS_TABLE_READ | PAXOS_TABLE_LOOKED_UP)

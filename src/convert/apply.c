@@ -42,6 +42,7 @@
 #include "convert/apply.h"
 #include "convert/converted_code.h"
 #include "core/px_table.h"
+#include "ddl/apply/published.h"
 #include "ddl/apply/statement.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/deparse/table.h"
@@ -212,6 +213,12 @@ make_logged(Oid relid)
 	rel = relation_open(relid, NoLock);
 	parts = lappend_oid(RelationGetIndexList(rel), relid);
 	relation_close(rel, NoLock);
+	if (paxos_lacks_replica_identity(relid)) /* as in ddl/origin/unlogged.c */
+	{
+		(void) paxos_object_set(RelationRelationId, relid, Anum_pg_class_relreplident,
+								CharGetDatum(REPLICA_IDENTITY_FULL), false);
+		CommandCounterIncrement();
+	}
 	if (get_rel_relkind(relid) == RELKIND_SEQUENCE)
 		SequenceChangePersistence(relid, RELPERSISTENCE_PERMANENT);
 	else if (get_rel_relkind(relid) == RELKIND_RELATION)

@@ -30,6 +30,7 @@
 #include "access/table.h"
 #include "access/tableam.h"
 #include "access/xact.h"
+#include "access/xlog.h"
 #include "catalog/catalog.h"
 #include "catalog/dependency.h"
 #include "catalog/namespace.h"
@@ -94,6 +95,7 @@
 #include "ddl/origin/retry.h"
 #include "ddl/origin/statement.h"
 #include "ddl/origin/transaction.h"
+#include "ddl/origin/unlogged.h"
 #include "ddl/trial/scratch_name.h"
 #include "gate/origin.h"
 #include "privileges/kept_privileges.h"
@@ -188,7 +190,7 @@ check_owned_sequences(Relation rel)
 
 /* In the words of CREATE TABLE (ddl/origin/table.c) where it has them. */
 static void
-check_table(Relation rel)
+check_table(Relation rel, bool made)
 {
 	Oid relid = RelationGetRelid(rel);
 	Form_pg_class form = rel->rd_rel;
@@ -202,7 +204,7 @@ check_table(Relation rel)
 		paxos_ddl_not_supported("a table without columns", NULL);
 	if (form->relpersistence == RELPERSISTENCE_TEMP)
 		paxos_ddl_not_supported("TEMPORARY", NULL);
-	if (form->relpersistence == RELPERSISTENCE_UNLOGGED)
+	if (form->relpersistence == RELPERSISTENCE_UNLOGGED && !made)
 		paxos_ddl_not_supported("UNLOGGED", "Use ALTER TABLE ... SET LOGGED first.");
 	if (IsCatalogRelation(rel) || form->relnamespace == paxos_own_schema() ||
 		OidIsValid(getExtensionOfObject(RelationRelationId, relid)))
@@ -555,7 +557,7 @@ look(Becoming *b, Oid relid)
 	MemoryContext old;
 
 	CheckTableNotInUse(rel, "SET ACCESS METHOD");
-	check_table(rel);
+	check_table(rel, b->made);
 	check_dependents(relid);
 	b->relid = relid;
 	b->owner = rel->rd_rel->relowner;
@@ -900,6 +902,10 @@ create_as(PaxosUtility *u, void *arg)
 	paxos_writeset_local();
 	into = ((CreateTableAsStmt *) paxos_utility_copy(&local_u))->into;
 	into->accessMethod = pstrdup(DEFAULT_TABLE_ACCESS_METHOD);
+
+	/* Logical decoding is to see the rows once, when the statement takes effect.  They get a logged file then. */
+	if (XLogLogicalInfoActive())
+		into->rel->relpersistence = RELPERSISTENCE_UNLOGGED;
 	nest_level = NewGUCNestLevel();
 	(void) set_config_option("default_tablespace", "", PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE,
 							 true, ERROR, false);
@@ -921,8 +927,10 @@ create_as(PaxosUtility *u, void *arg)
 }
 
 void
-paxos_become_as(PaxosUtility *u, CreateTableAsStmt *stmt)
+paxos_become_as(PaxosUtility *u)
 {
-	(void) paxos_ddl_make_logged(u, (Node *) stmt);
-	become(u, create_as);
+	Becoming *none = NULL; /* a part of a transaction ships nothing */
+
+	if (!paxos_unlogged_create(u, create_as, &none))
+		become(u, create_as);
 }

@@ -16,7 +16,7 @@
  * of one.
  */
 extern void paxos_become_alter(PaxosUtility *u, AlterTableStmt *stmt);
-extern void paxos_become_as(PaxosUtility *u, CreateTableAsStmt *stmt);
+extern void paxos_become_as(PaxosUtility *u);
 
 /* Makes the statement fill a new temporary table instead. */
 extern void paxos_create_aside(CreateTableAsStmt *stmt);

@@ -48,6 +48,7 @@ typedef struct Filling
 	FmgrInfo *input; /* by column */
 	Oid *ioparam;
 	int32 *typmod;
+	int options;
 	BulkInsertState bulk;
 } Filling;
 
@@ -98,7 +99,7 @@ put_row(Filling *f, const PaxosSetRow *row)
 		f->row->tts_isnull[at] = false;
 	}
 	ExecStoreVirtualTuple(f->row);
-	table_tuple_insert(f->rel, f->row, GetCurrentCommandId(true), TABLE_INSERT_FROZEN, f->bulk);
+	table_tuple_insert(f->rel, f->row, GetCurrentCommandId(true), f->options, f->bulk);
 	ExecClearTuple(f->row);
 }
 
@@ -130,14 +131,14 @@ put_rows(Filling *f, const PaxosReplicated *r, px_node origin, uint64 set, uint3
 }
 
 static void
-fill(Oid relid, const PaxosReplicated *r, px_node origin, uint64 set, uint32 n_parts)
+fill(Oid relid, int options, const PaxosReplicated *r, px_node origin, uint64 set, uint32 n_parts)
 {
-	Filling f = {table_open(relid, NoLock)};
+	Filling f = {table_open(relid, NoLock), .options = options};
 
 	prepare(&f);
 	put_rows(&f, r, origin, set, n_parts);
 	FreeBulkInsertState(f.bulk);
-	table_finish_bulk_insert(f.rel, TABLE_INSERT_FROZEN);
+	table_finish_bulk_insert(f.rel, options);
 	ExecDropSingleTupleTableSlot(f.row);
 	table_close(f.rel, NoLock);
 	CommandCounterIncrement();
@@ -146,7 +147,8 @@ fill(Oid relid, const PaxosReplicated *r, px_node origin, uint64 set, uint32 n_p
 }
 
 void
-paxos_fill_table(Oid relid, const PaxosReplicated *r, px_node origin, uint64 set, uint32 n_parts)
+paxos_fill_table(Oid relid, bool again, const PaxosReplicated *r, px_node origin, uint64 set,
+				 uint32 n_parts)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	Oid user;
@@ -159,7 +161,8 @@ paxos_fill_table(Oid relid, const PaxosReplicated *r, px_node origin, uint64 set
 						   security | SECURITY_LOCAL_USERID_CHANGE | SECURITY_RESTRICTED_OPERATION);
 	PG_TRY();
 	{
-		fill(relid, r, origin, set, n_parts);
+		fill(relid, TABLE_INSERT_FROZEN | (again ? TABLE_INSERT_NO_LOGICAL : 0), r, origin, set,
+			 n_parts);
 	}
 	PG_CATCH();
 	{

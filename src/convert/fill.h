@@ -8,8 +8,8 @@
 
 #include "replicated/watermark.h"
 
-/* convert/fill.c */
-extern void paxos_fill_table(Oid relid, const PaxosReplicated *r, px_node origin, uint64 set,
-							 uint32 n_parts);
+/* 'again': this node has had the rows in a logged table, so logical decoding must skip them. */
+extern void paxos_fill_table(Oid relid, bool again, const PaxosReplicated *r, px_node origin,
+							 uint64 set, uint32 n_parts);
 
 #endif /* PAXOS_CONVERT_FILL_H */

@@ -259,6 +259,7 @@ void
 paxos_extension_adopt(Oid extension, const PaxosDdlOp *script)
 {
 	List *saved = NIL;
+	List *restored = NIL;
 	List *objects;
 	ListCell *lc;
 
@@ -283,5 +284,8 @@ paxos_extension_adopt(Oid extension, const PaxosDdlOp *script)
 			saved = adopt_table(extension, object->objectId, saved);
 	}
 	foreach (lc, saved)
-		(void) paxos_rewrite_restore(lfirst(lc));
+		restored = lappend_oid(restored, paxos_rewrite_restore(lfirst(lc)));
+
+	/* Each node's slots have got what its own script has written. */
+	paxos_rewrite_end_step(restored);
 }

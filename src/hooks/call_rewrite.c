@@ -3,8 +3,8 @@
  *	  What a query says and is to mean something more where there are other nodes, replaced when the query
  *	  is planned: calls of setval(), pg_notify() and pg_advisory_lock() with its kin become calls of
  *	  functions of ours (sequences/setval.c, notify/capture.c, leases/advisory.c), and xmin of a consensus
- *	  table becomes the version of the row (hooks/row_version.c).  For nextval() see sequences/calls.c, and
- *	  for pg_logical_emit_message() logical/message.c.
+ *	  table becomes the version of the row (hooks/row_version.c).  For nextval() see sequences/calls.c,
+ *	  for pg_logical_emit_message() logical/message.c, and for pg_get_publication_tables() logical/unpublished.c.
  *
  * Every query is looked through once, and most have nothing of that: so nothing is copied or looked up
  * before something has been found.
@@ -40,6 +40,7 @@
 #include "keyed/columns.h"
 #include "leases/advisory.h"
 #include "logical/message.h"
+#include "logical/unpublished.h"
 #include "notify/capture.h"
 #include "sequences/calls.h"
 #include "sequences/ordered_catalog.h"
@@ -147,6 +148,9 @@ paxos_replace_call(FuncExpr *call)
 		case PAXOS_EMIT_TEXT_MESSAGE:
 		case PAXOS_EMIT_BYTEA_MESSAGE:
 			paxos_message_replace(call);
+			break;
+		case F_PG_GET_PUBLICATION_TABLES:
+			paxos_unpublished_replace(call);
 			break;
 		default:
 			if (call->funcid >= F_PG_ADVISORY_LOCK_INT8 &&

@@ -13,6 +13,7 @@
  */
 #include "postgres.h"
 
+#include "access/xlog_internal.h"
 #include "executor/executor.h"
 #include "fmgr.h"
 #include "libpq/auth.h"
@@ -62,6 +63,7 @@
 #include "large_objects/watch.h"
 #include "leases/cascade.h"
 #include "logical/subscribed.h"
+#include "logical/unpublished.h"
 #include "reads/definitions.h"
 #include "reads/read_consistency.h"
 #include "reads/read_only_report.h"
@@ -96,6 +98,8 @@ static struct
 	fmgr_hook_type on_call;
 	ClientAuthentication_hook_type authenticated;
 	emit_log_hook_type emit_log;
+	PaxosDecodeRecord *decode_heap;
+	PaxosDecodeRecord *decode_heap2;
 	shmem_request_hook_type shmem_request;
 	shmem_startup_hook_type shmem_startup;
 } previous;
@@ -382,6 +386,23 @@ on_call(FmgrHookEventType event, FmgrInfo *function, Datum *arg)
 		paxos_cascade_enter_call();
 }
 
+/* ---- logical decoding ---- */
+
+/* It has no hook, but each change passes one of these two resource managers before an output plugin gets it. */
+static void
+decode_heap(struct LogicalDecodingContext *decoding, struct XLogRecordBuffer *record)
+{
+	paxos_unpublished_filter(decoding);
+	previous.decode_heap(decoding, record);
+}
+
+static void
+decode_heap2(struct LogicalDecodingContext *decoding, struct XLogRecordBuffer *record)
+{
+	paxos_unpublished_filter(decoding);
+	previous.decode_heap2(decoding, record);
+}
+
 /* ---- the process ---- */
 
 static void
@@ -451,6 +472,8 @@ paxos_chains_install(void (*request)(void), void (*startup)(void))
 	SET_HOOK(fmgr_hook, on_call, NULL);
 	SET_HOOK(ClientAuthentication_hook, authenticated, NULL);
 	SET_HOOK(emit_log_hook, emit_log, NULL);
+	SET_HOOK(RmgrTable[RM_HEAP_ID].rm_decode, decode_heap, NULL);
+	SET_HOOK(RmgrTable[RM_HEAP2_ID].rm_decode, decode_heap2, NULL);
 	SET_HOOK(shmem_request_hook, shmem_request, NULL);
 	SET_HOOK(shmem_startup_hook, shmem_startup, NULL);
 }

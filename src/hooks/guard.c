@@ -91,6 +91,7 @@
 #include "leases/advisory.h"
 #include "leases/session.h"
 #include "logical/subscriber.h"
+#include "logical/unpublished.h"
 #include "roles/origin.h"
 #include "roles/other_database.h"
 #include "sequences/serial.h"
@@ -399,6 +400,7 @@ route_statement(PaxosUtility *u)
 	if (paxos_role_statement(u))
 		return;
 	paxos_serial_prepare(u);
+	paxos_unpublished_check(parse);
 	if (paxos_extension_create(u) || paxos_extension_statement(u) || paxos_member_change(u) ||
 		paxos_object_statement(u) || paxos_policy_statement(u) || paxos_alter_statement(u))
 	{

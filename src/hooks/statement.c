@@ -15,6 +15,7 @@
 #include "access/tableam.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
+#include "catalog/heap.h"
 #include "catalog/namespace.h"
 #include "catalog/objectaddress.h"
 #include "catalog/pg_authid.h"
@@ -52,6 +53,7 @@
 #include "hooks/dependents.h"
 #include "hooks/statement.h"
 #include "indexes/origin.h"
+#include "logical/decoding.h"
 #include "notify/capture.h"
 #include "reads/read_consistency.h"
 #include "replicated/database.h"
@@ -672,6 +674,25 @@ restart_sequences(List *tables, Oid role)
 	}
 }
 
+/* With publish_via_partition_root, a subscriber hears only of these, so all nodes must log them. */
+static void
+note_partitioned(List *truncated, DropBehavior behavior)
+{
+	List *referencing;
+	ListCell *lc;
+
+	while (behavior == DROP_CASCADE && (referencing = heap_truncate_find_FKs(truncated)) != NIL)
+		truncated = list_concat(truncated, referencing);
+	(void) paxos_writeset_restarts(false); /* restart_sequences() has decided that */
+	foreach (lc, truncated)
+	{
+		Oid table = lfirst_oid(lc);
+
+		if (get_rel_relkind(table) == RELKIND_PARTITIONED_TABLE && paxos_table_id(table) != 0)
+			paxos_writeset_truncates(table);
+	}
+}
+
 /*
  * Which tables it empties, those that it reaches by CASCADE among them, is told by the
  * backstop's trigger; here only whether sequences begin again.
@@ -681,6 +702,7 @@ truncate_tables(PaxosUtility *u, TruncateStmt *stmt)
 {
 	Oid role = GetUserId();
 	List *tables;
+	List *with_children;
 	bool before;
 	ListCell *lc;
 
@@ -697,8 +719,9 @@ truncate_tables(PaxosUtility *u, TruncateStmt *stmt)
 	}
 	paxos_lock_for_truncate(stmt);
 	tables = tables_named(stmt->relations); /* now, because a trigger can change the search path */
+	with_children = tables_with_children(stmt->relations);
 	if (stmt->behavior == DROP_RESTRICT)
-		paxos_own_triggers_hide_from_truncate(tables_with_children(stmt->relations));
+		paxos_own_triggers_hide_from_truncate(with_children);
 	before = paxos_writeset_restarts(stmt->restart_seqs);
 	paxos_truncating++;
 	PG_TRY();
@@ -707,6 +730,8 @@ truncate_tables(PaxosUtility *u, TruncateStmt *stmt)
 		paxos_writeset_truncate_done(paxos_truncating);
 		if (stmt->restart_seqs)
 			restart_sequences(tables, role);
+		if (with_children != NIL && paxos_decoding_wanted())
+			note_partitioned(with_children, stmt->behavior);
 	}
 	PG_FINALLY();
 	{
@@ -744,7 +769,7 @@ paxos_handle_statement(PaxosUtility *u)
 				if (OidIsValid(owner_of_name(parent)))
 				{
 					if (!paxos_split_create_partition(u, stmt))
-						paxos_partition_create(u, stmt);
+						paxos_partition_create(u);
 					return true;
 				}
 
@@ -763,7 +788,7 @@ paxos_handle_statement(PaxosUtility *u)
 			}
 			if (effective_am_is_paxos(stmt->accessMethod))
 			{
-				paxos_ddl_create_table(u, stmt);
+				paxos_ddl_create_table(u);
 				return true;
 			}
 			if (u->context == PROCESS_UTILITY_TOPLEVEL && !IsTransactionBlock())
@@ -787,7 +812,7 @@ paxos_handle_statement(PaxosUtility *u)
 			if (stmt->objtype == OBJECT_MATVIEW)
 				paxos_matview_create(u, refresh_here);
 			else
-				paxos_become_as(u, (CreateTableAsStmt *) u->pstmt->utilityStmt);
+				paxos_become_as(u);
 			return true;
 		}
 

@@ -224,6 +224,7 @@ apply_create_table(const PaxosDdlOp *op, int64 table_id, const PaxosReplicated *
 	CreateStmt *stmt = castNode(CreateStmt, linitial_node(RawStmt, statements)->stmt);
 	bool filled = (op->flags & PAXOS_DDL_ROWS) != 0;
 	Oid mine = InvalidOid;
+	bool again = false;
 	Oid nsp;
 	Oid owner;
 	Oid existing;
@@ -264,6 +265,7 @@ apply_create_table(const PaxosDdlOp *op, int64 table_id, const PaxosReplicated *
 	if (OidIsValid(mine))
 	{
 		relid = mine;
+		again = get_rel_persistence(relid) == RELPERSISTENCE_PERMANENT; /* convert/become.c */
 		paxos_ddl_empty(relid);
 		paxos_ddl_lock_parts(relid);
 		paxos_becoming_done(relid);
@@ -289,7 +291,7 @@ apply_create_table(const PaxosDdlOp *op, int64 table_id, const PaxosReplicated *
 	CommandCounterIncrement();
 	if (filled)
 	{
-		paxos_fill_table(relid, r, origin, op->parts_of, op->n_parts);
+		paxos_fill_table(relid, again, r, origin, op->parts_of, op->n_parts);
 		paxos_part_finish(r, origin, op->parts_of);
 	}
 	if ((op->flags & PAXOS_DDL_TREE) != 0)

@@ -1,6 +1,6 @@
 /*
  * published.c
- *	  SET EXPRESSION at its slot, regardless of publications.
+ *	  DDL and publications: SET EXPRESSION at its slot, and which tables they would keep from being updated.
  *
  * PostgreSQL refuses a new expression for a virtual column if a publication lists the table, because a row filter could
  * use the column.  The trial has applied that rule to the origin's publications.  Another node can have a local one, and
@@ -12,6 +12,7 @@
 #include "postgres.h"
 
 #include "access/htup_details.h"
+#include "access/relation.h"
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/indexing.h"
@@ -89,4 +90,16 @@ paxos_publications_show(const List *hidden)
 	}
 	table_close(catalog, RowExclusiveLock);
 	CommandCounterIncrement();
+}
+
+bool
+paxos_lacks_replica_identity(Oid relid)
+{
+	Relation rel = relation_open(relid, AccessShareLock);
+	bool lacks = rel->rd_rel->relkind == RELKIND_RELATION &&
+				 rel->rd_rel->relreplident == REPLICA_IDENTITY_DEFAULT &&
+				 !OidIsValid(RelationGetReplicaIndex(rel));
+
+	relation_close(rel, AccessShareLock);
+	return lacks;
 }

@@ -11,4 +11,7 @@
 extern List *paxos_publications_hide(const Node *stmt, Oid table);
 extern void paxos_publications_show(const List *hidden);
 
+/* Is it a table with rows that has no key, and whose owner has chosen no other identity? */
+extern bool paxos_lacks_replica_identity(Oid relid);
+
 #endif /* PAXOS_DDL_APPLY_PUBLISHED_H */

@@ -70,6 +70,7 @@
 #include "ddl/origin/rewrite.h"
 #include "ddl/origin/split_table.h"
 #include "ddl/origin/statement.h"
+#include "ddl/origin/unlogged.h"
 #include "ddl/origin/validate.h"
 #include "ddl/trial/rehearse.h"
 #include "indexes/partitioned.h"
@@ -370,6 +371,7 @@ static AlterTableStmt *
 without_storage(const PaxosAlter *s, const AlterTableStmt *stmt, Oid relid)
 {
 	AlterTableStmt *copy = (AlterTableStmt *) copyObjectImpl(stmt);
+	bool unlogged = false;
 	ListCell *lc;
 
 	foreach (lc, copy->cmds)
@@ -385,10 +387,11 @@ without_storage(const PaxosAlter *s, const AlterTableStmt *stmt, Oid relid)
 		paxos_ddl_check_owner(relid);
 		if (cmd->subtype == AT_SetTableSpace)
 			paxos_ddl_check_tablespace(cmd->name);
-		if (cmd->subtype == AT_SetUnLogged)
-			paxos_ddl_notice_logged(s->name);
+		unlogged |= cmd->subtype == AT_SetUnLogged;
 		copy->cmds = foreach_delete_current (copy->cmds, lc);
 	}
+	if (unlogged)
+		copy->cmds = list_concat(paxos_unlogged_clauses(relid), copy->cmds);
 	return copy;
 }
 

@@ -94,28 +94,3 @@ paxos_ddl_check_create_clauses(CreateStmt *stmt, bool partition)
 			paxos_ddl_check_constraint_clauses(list_make1(element));
 	}
 }
-
-void
-paxos_ddl_notice_logged(const char *table)
-{
-	ereport(NOTICE, (errmsg("UNLOGGED is ignored for consensus table \"%s\"", table),
-					 errdetail("Its rows are replicated, and survive a crash.")));
-}
-
-static RangeVar *
-created_table(Node *stmt)
-{
-	return IsA(stmt, CreateStmt) ? ((CreateStmt *) stmt)->relation
-								 : castNode(CreateTableAsStmt, stmt)->into->rel;
-}
-
-/* Applications share state through unlogged tables, too.  A crash of one node must not empty its copy. */
-Node *
-paxos_ddl_make_logged(PaxosUtility *u, Node *stmt)
-{
-	if (created_table(stmt)->relpersistence != RELPERSISTENCE_UNLOGGED)
-		return stmt;
-	paxos_ddl_notice_logged(created_table(stmt)->relname);
-	created_table(paxos_utility_copy(u))->relpersistence = RELPERSISTENCE_PERMANENT;
-	return u->pstmt->utilityStmt;
-}

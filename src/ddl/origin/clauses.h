@@ -23,8 +23,4 @@ extern void paxos_ddl_check_tablespace(const char *name);
 /* The same for CREATE TABLE AS, which creates its table in schema 'nsp'. */
 extern void paxos_ddl_check_into(const IntoClause *into, Oid nsp);
 
-/* For CREATE TABLE and CREATE TABLE AS: removes UNLOGGED from the statement of 'u', and returns that. */
-extern Node *paxos_ddl_make_logged(PaxosUtility *u, Node *stmt);
-extern void paxos_ddl_notice_logged(const char *table);
-
 #endif /* PAXOS_DDL_ORIGIN_CLAUSES_H */

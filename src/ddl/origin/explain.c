@@ -27,6 +27,7 @@
 #include "ddl/origin/matview.h"
 #include "ddl/origin/retry.h"
 #include "ddl/origin/transaction.h"
+#include "ddl/origin/unlogged.h"
 #include "tables/table.h"
 
 /* The utility statement of this type that EXPLAIN executes, or NULL. */
@@ -141,11 +142,10 @@ paxos_explain_creation(PaxosUtility *u)
 	}
 
 	paxos_ddl_check_into(stmt->into, nsp);
-	(void) paxos_ddl_make_logged(&create, (Node *) stmt);
 	rows.objectId = explain_aside(u);
 	if (stmt->objtype == OBJECT_MATVIEW)
 		paxos_matview_create_from(&create, rows.objectId);
-	else
+	else if (!paxos_unlogged_create(&create, create_table, &rows.objectId))
 		paxos_ddl_until_done(&create, create_table, &rows.objectId);
 	performDeletion(&rows, DROP_RESTRICT, PERFORM_DELETION_INTERNAL);
 }

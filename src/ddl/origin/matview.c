@@ -256,7 +256,8 @@ copy_rows(Oid source, Oid relid)
 	{
 		CHECK_FOR_INTERRUPTS();
 		paxos_normalize_row(to, ExecCopySlot(copy, row), NULL);
-		GetHeapamTableAmRoutine()->tuple_insert(to, copy, GetCurrentCommandId(true), 0, NULL);
+		GetHeapamTableAmRoutine()->tuple_insert(to, copy, GetCurrentCommandId(true),
+												TABLE_INSERT_NO_LOGICAL, NULL);
 	}
 	table_endscan(scan);
 	UnregisterSnapshot(snapshot);

@@ -864,17 +864,6 @@ may_be_about_object(Node *stmt)
 	}
 }
 
-/* Nothing can keep a table out of such a publication. */
-static void
-notice_own_published(const Node *stmt)
-{
-	if (IsA(stmt, CreatePublicationStmt) && ((const CreatePublicationStmt *) stmt)->for_all_tables)
-		ereport(NOTICE, (errmsg("the tables of schema \"%s\" are published, too", PAXOS_SCHEMA),
-						 errdetail("They are internal to this node, and include the log.  A "
-								   "subscriber has no such tables, so its subscription fails."),
-						 errhint("Name the tables to publish, or use FOR TABLES IN SCHEMA.")));
-}
-
 bool
 paxos_object_statement(PaxosUtility *u)
 {
@@ -885,7 +874,6 @@ paxos_object_statement(PaxosUtility *u)
 	/* what an extension brings is its own */
 	if (creating_extension || !may_be_about_object(stmt) || sets_temporary_default_privileges(stmt))
 		return false;
-	notice_own_published(stmt);
 	if (paxos_replicates_all_ddl() && find_adopted(stmt, &object))
 		paxos_ddl_until_done(u, adopt, NULL);
 	paxos_ddl_until_done(u, attempt, &ours);

@@ -89,6 +89,7 @@
 #include "ddl/origin/retry.h"
 #include "ddl/origin/statement.h"
 #include "ddl/origin/transaction.h"
+#include "ddl/origin/unlogged.h"
 #include "ddl/trial/rehearse.h"
 #include "ddl/trial/scratch_storage.h"
 #include "indexes/partitioned.h"
@@ -247,7 +248,7 @@ deparse_partition(PaxosDdlOp *op, Oid relid, Oid parent, bool if_not_exists)
 static bool
 create_partition(PaxosUtility *u, void *arg)
 {
-	CreateStmt *stmt = arg;
+	CreateStmt *stmt = castNode(CreateStmt, u->pstmt->utilityStmt);
 	PaxosDdlOp op = {0};
 	PaxosUtility trial_u = *u;
 	CreateStmt *copy;
@@ -311,9 +312,10 @@ create_partition(PaxosUtility *u, void *arg)
 }
 
 void
-paxos_partition_create(PaxosUtility *u, CreateStmt *stmt)
+paxos_partition_create(PaxosUtility *u)
 {
-	paxos_ddl_until_done(u, create_partition, paxos_ddl_make_logged(u, (Node *) stmt));
+	if (!paxos_unlogged_create(u, create_partition, NULL))
+		paxos_ddl_until_done(u, create_partition, NULL);
 }
 
 /* ------------------------------------------------------------------

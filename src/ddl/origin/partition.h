@@ -13,7 +13,7 @@
 #include "ddl/origin/statement.h"
 
 /* CREATE TABLE ... PARTITION OF a consensus table (ddl/origin/partition.c). */
-extern void paxos_partition_create(PaxosUtility *u, CreateStmt *stmt);
+extern void paxos_partition_create(PaxosUtility *u);
 
 /*
  * A table of this node alone is being made, perhaps as partition of a table that a dump's

@@ -10,7 +10,8 @@
  *	3	the rows get their new columns, are checked, and are inserted.
  *
  * So other nodes evaluate nothing, and users' code runs only in the user's session.  As in PostgreSQL's own rewrite, no
- * trigger, policy or rule applies, and older snapshots see an empty table.
+ * trigger, policy or rule applies, older snapshots see an empty table, and logical decoding sees nothing.  For the
+ * last, all nodes insert with TABLE_INSERT_NO_LOGICAL: see paxos_rewrite_end_step().
  *
  * Step 2 would validate a foreign key against the empty table.  A statement that validates one is therefore refused if
  * the table has rows.
@@ -55,6 +56,7 @@
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/flag.h"
+#include "base/version.h"
 #include "ddl/apply/alter.h"
 #include "ddl/apply/origin_only.h"
 #include "ddl/origin/retry.h"
@@ -65,6 +67,7 @@
 #include "tables/normalize.h"
 #include "tables/not_null.h"
 #include "tables/table.h"
+#include "writeset/assemble.h"
 #include "writeset/capture.h"
 
 /* A table with rows: the one that the statement names, or one below it. */
@@ -157,6 +160,26 @@ take_tables(PaxosAlter *s)
 		return false;
 	LockRelationOid(s->table, AccessShareLock); /* paxos_alter_send() releases it */
 	return true;
+}
+
+/* ---- logical decoding ---- */
+
+void
+paxos_rewrite_end_step(const List *rewritten)
+{
+	PaxosCapture *set = paxos_capture_current();
+	PaxosSetStep step = {0};
+	Size bytes;
+
+	if (set == NULL || !set->in_order || !paxos_version_reached(PAXOS_VERSION_1_4) ||
+		!paxos_writeset_rows_so_far(set, &step.rows, &bytes))
+		return;
+	for (int i = 0; i < step.rows.n_tables; i++)
+	{
+		if (list_member_oid(rewritten, paxos_table_relid(step.rows.tables[i].table_id)))
+			step.rows.tables[i].hold |= PAXOS_TABLE_REWRITTEN;
+	}
+	paxos_capture_add_step(&step, bytes);
 }
 
 /* ---- step 1 ---- */
@@ -301,7 +324,7 @@ save_rows(const PaxosAlter *s, const AlterTableStmt *stmt, Oid relid, int memory
 static void
 truncate_table(Oid relid)
 {
-	PaxosSetTable table = {paxos_table_id(relid), PAXOS_TABLE_TRUNCATED};
+	PaxosSetTable table = {paxos_table_id(relid), PAXOS_TABLE_TRUNCATED | PAXOS_TABLE_REWRITTEN};
 	PaxosWriteSet set = {.n_tables = 1, .tables = &table};
 	bool restarts = paxos_writeset_restarts(false);
 
@@ -559,7 +582,8 @@ restore_rows(PaxosRewrite *r)
 		CHECK_FOR_INTERRUPTS();
 		complete_row(r, saved, defaults, econtext);
 		check_row(rel, required, checks, econtext);
-		GetHeapamTableAmRoutine()->tuple_insert(rel, row, GetCurrentCommandId(true), 0, bulk);
+		GetHeapamTableAmRoutine()->tuple_insert(rel, row, GetCurrentCommandId(true),
+												TABLE_INSERT_NO_LOGICAL, bulk);
 		paxos_writeset_inserted(r->relid, row);
 		MemoryContextSwitchTo(old);
 		ResetExprContext(econtext);
@@ -748,8 +772,10 @@ paxos_alter_rewrite(PaxosAlter *s, const AlterTableStmt *stmt)
 
 		WITHOUT_DDL(rewrites = lappend(rewrites, save_rows(s, stmt, lfirst_oid(lc), memory_kb)));
 	}
+	paxos_rewrite_end_step(NIL);
 	foreach (lc, tables)
 		truncate_table(lfirst_oid(lc));
+	paxos_rewrite_end_step(tables);
 
 	if (!paxos_alter_send(s, CMDTAG_ALTER_TABLE))
 	{
@@ -760,5 +786,6 @@ paxos_alter_rewrite(PaxosAlter *s, const AlterTableStmt *stmt)
 						errhint("The statement might succeed if retried.")));
 	}
 	restore_tables(s->table, rewrites);
+	paxos_rewrite_end_step(tables);
 	return true;
 }

@@ -38,4 +38,10 @@ extern void paxos_check_computed_types(TupleDesc computed, Relation rel);
 extern void paxos_rewrite_guard_trial(const List *tables, void (*function)(PaxosAlter *s),
 									  PaxosAlter *s);
 
+/*
+ * If a member can decode logically, the changes so far become a step of the write set.  Decoding skips what that step
+ * does to the 'rewritten' tables, which must therefore have no change of the user's in it.
+ */
+extern void paxos_rewrite_end_step(const List *rewritten);
+
 #endif /* PAXOS_DDL_ORIGIN_REWRITE_H */

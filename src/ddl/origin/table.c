@@ -51,6 +51,7 @@
 #include "ddl/origin/statement.h"
 #include "ddl/origin/table.h"
 #include "ddl/origin/transaction.h"
+#include "ddl/origin/unlogged.h"
 #include "ddl/trial/rehearse.h"
 #include "ddl/trial/scratch_storage.h"
 #include "replicated/database.h"
@@ -215,7 +216,7 @@ deparse_new_table(PaxosDdlOp *op, const CreateStmt *stmt, Oid relid, PaxosChild 
 static bool
 create_table(PaxosUtility *u, void *arg)
 {
-	CreateStmt *stmt = arg;
+	CreateStmt *stmt = castNode(CreateStmt, u->pstmt->utilityStmt);
 	PaxosDdlOp op = {0};
 	PaxosUtility trial_u = *u;
 	PaxosChild child = {0};
@@ -288,7 +289,8 @@ create_table(PaxosUtility *u, void *arg)
 }
 
 void
-paxos_ddl_create_table(PaxosUtility *u, CreateStmt *stmt)
+paxos_ddl_create_table(PaxosUtility *u)
 {
-	paxos_ddl_until_done(u, create_table, paxos_ddl_make_logged(u, (Node *) stmt));
+	if (!paxos_unlogged_create(u, create_table, NULL))
+		paxos_ddl_until_done(u, create_table, NULL);
 }

@@ -16,7 +16,7 @@
  * waits; on return the statement is done on this node.  In a transaction it is done
  * here, and elsewhere by the commit.
  */
-extern void paxos_ddl_create_table(PaxosUtility *u, CreateStmt *stmt);
+extern void paxos_ddl_create_table(PaxosUtility *u);
 
 /* 55000 if a member that can be reached could not carry out this statement, which is one
  * about objects (ddl/apply/object.c): it tries. */

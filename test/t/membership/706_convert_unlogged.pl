@@ -53,6 +53,8 @@ $brake->query('ROLLBACK');
 like($n1->finish_sql($conversion)->{err}, qr/NOTICE: .*unlogged table client becomes logged/, 'the conversion says what it does');
 $n2->sql('SET paxos.ddl = tables; DROP SCHEMA pause CASCADE');
 is($c->same_everywhere($unlogged, 'unlogged relations'), 0, 'none is left');
+is($c->same_everywhere(q{SELECT string_agg(relname, ' ') FROM pg_class WHERE relreplident = 'f' AND relnamespace = 'public'::regnamespace}, 'identities'),
+	'hit_any', 'one without a key can still be updated if it is published');
 $n1->kill9;
 $n1->start;
 $c->await_leader;

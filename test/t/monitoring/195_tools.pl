@@ -12,16 +12,13 @@ $n->sql("CREATE TABLE t (id int PRIMARY KEY, v text) USING paxos; INSERT INTO t 
 
 # ---- publications --------------------------------------------------------------------------------
 
-my $all = $n->try("CREATE PUBLICATION everything FOR ALL TABLES");
-like($all->{err}, qr/NOTICE:  .*tables of schema "paxos" are published, too.*HINT:  .*FOR TABLES IN SCHEMA/s, 'a publication of all tables has those of the extension');
-is($n->try("CREATE PUBLICATION tables FOR TABLES IN SCHEMA public")->{err}, '', 'one of a schema has not');
+is($n->try("CREATE PUBLICATION tables FOR ALL TABLES")->{err}, '', 'a publication of all tables');
 my $from = $n->conninfo;
 $reader->sql("CREATE TABLE t (id int PRIMARY KEY, v text)");
-$reader->fails("CREATE SUBSCRIPTION everything CONNECTION '$from' PUBLICATION everything", '3F000', qr/schema "paxos" does not exist/, 'who subscribes to the one is refused');
 $reader->sql("CREATE SUBSCRIPTION tables CONNECTION '$from' PUBLICATION tables");
 $n->sql("INSERT INTO t VALUES (2, 'two')");
 $reader->poll_sql("SELECT string_agg(v, ' ' ORDER BY id) FROM t", 'one two');
-pass('who subscribes to the other gets the rows there are and those that come');
+pass('its subscriber gets the rows there are and those that come');
 $reader->sql("DROP SUBSCRIPTION tables");
 
 # ---- tools -----------------------------------------------------------------------------------------
