@@ -828,6 +828,7 @@ log_truncate(const Oid *relids, int n, bool restarted)
 							   .nrelids = (uint32) n,
 							   .flags = restarted ? XLH_TRUNCATE_RESTART_SEQS : 0};
 
+	(void) GetCurrentTransactionId(); /* without partitions, nothing has been written yet */
 	XLogBeginInsert();
 	XLogRegisterData((char *) &record, SizeOfHeapTruncate);
 	XLogRegisterData((char *) relids, n * sizeof(Oid));

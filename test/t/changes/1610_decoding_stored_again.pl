@@ -56,6 +56,8 @@ decodes_alike(
 	'TRUNCATE names the partitioned tables',
 	'TRUNCATE event',
 	'TRUNCATE even, odd',
+	'CREATE TABLE bare (n int) PARTITION BY LIST (n)',
+	'TRUNCATE bare',
 	'CREATE TABLE line (sale int REFERENCES sale) PARTITION BY LIST (sale); CREATE TABLE lines PARTITION OF line DEFAULT',
 	'TRUNCATE sale CASCADE');
 decodes_alike(
@@ -96,7 +98,7 @@ like(changes($n2), qr/\Atable paxos\.kv: INSERT: key\[text\]:'colour'.*\z/, 'pax
 # ---- publications ----
 
 $n1->sql(<<'SQL');
-DROP TABLE sale, line, event, trace, summary, selected, in_block, explained, heavy CASCADE;
+DROP TABLE sale, bare, line, event, trace, summary, selected, in_block, explained, heavy CASCADE;
 DROP EXTENSION kit;
 CREATE PUBLICATION everything FOR ALL TABLES;
 CREATE PUBLICATION settings FOR TABLE paxos.kv;

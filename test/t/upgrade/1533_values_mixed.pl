@@ -5,7 +5,7 @@ use PaxosCluster;
 use Test::More;
 
 my $previous = $ENV{PAXOS_PREVIOUS_BINDIR} or die "PAXOS_PREVIOUS_BINDIR is not set (run scripts/test)\n";
-my $c = PaxosCluster->new(nodes => 2, builds => [ $previous, $previous ]);
+my $c = PaxosCluster->new(nodes => 2, builds => [ $previous, $previous ], conf => 'wal_level = logical');
 my ($new, $old) = $c->nodes;
 
 sub upgrade
@@ -30,6 +30,12 @@ $old->sql($_) for "INSERT INTO note VALUES (3, '$long')", 'CREATE INDEX ON note 
 is($new->sql_after_barrier('SELECT count(*) FROM note'), 3, 'but applies the commands of 1.3 as that does');
 $new->fails($_, '0A000', qr/version 1\.4 on all members/, "$_: rejected")
   for 'CREATE TABLE history (old note)', 'CREATE MATERIALIZED VIEW copied AS SELECT n FROM note n';
+
+# Only format 6 can tell logical decoding to skip a rewrite.
+$new->sql('CREATE TABLE sale AS SELECT generate_series(1, 3) AS id');
+$new->sql('ALTER TABLE sale ADD receipt serial');
+$old->sql_after_barrier('ALTER TABLE sale ADD coin int DEFAULT random() * 0 + 1');
+is($c->same_everywhere('SELECT count(DISTINCT receipt), sum(coin) FROM sale', 'rewrites'), '3|3', 'each version applies those of the other');
 
 upgrade($old);
 $new->poll_sql('SELECT min(protocol_speaks) FROM paxos.cluster', $PaxosCluster::PROTOCOL);
