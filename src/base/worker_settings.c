@@ -183,7 +183,7 @@ static const Setting settings[] = {
 	{"force_parallel_mode", WORKERS, "off"},
 	{"debug_parallel_query", WORKERS, "off"},
 
-	/* Parallel workers would not inherit the limits on users' functions (gate/user_code.c). */
+	/* Parallel workers would not inherit the limits on users' functions (gate/user_code.c; but see indexes/parallel_build.c). */
 	{"max_parallel_workers_per_gather", WORKERS | DATA, "0"},
 	{"max_parallel_maintenance_workers", WORKERS | DATA, "0"},
 
@@ -571,6 +571,17 @@ value_of(const Setting *s)
 	return kb;
 }
 
+/* What max_parallel_maintenance_workers was when it was overridden, or -1. */
+static int overridden_workers = -1;
+
+int
+paxos_configured_maintenance_workers(void)
+{
+	return overridden_workers >= 0
+			   ? overridden_workers
+			   : pg_strtoint32(GetConfigOptionResetString("max_parallel_maintenance_workers"));
+}
+
 /*
  * Where it cannot be had the server goes on with what there is, and its log says so: a
  * worker that ended here would end for ever.
@@ -590,6 +601,8 @@ fix(const Setting *s, GucSource source, GucAction action)
 void
 paxos_fix_worker_settings(void)
 {
+	overridden_workers = paxos_configured_maintenance_workers();
+
 	/*
 	 * PGC_S_OVERRIDE outranks the configuration file and the catalogs, so that a later
 	 * reload does not undo it.
@@ -679,6 +692,7 @@ paxos_fix_peer_settings(void)
 
 	if (fixed)
 		return;
+	overridden_workers = paxos_configured_maintenance_workers();
 
 	/*
 	 * Sources below PGC_S_INTERACTIVE are no part of a transaction: it stays when this one

@@ -31,4 +31,7 @@ extern void paxos_fix_peer_settings(void);
 /* The rest, as an "options=-c ..." string for libpq connections to peers. */
 extern const char *paxos_peer_options(void);
 
+/* max_parallel_maintenance_workers as the server is configured; for a worker, as it was at its start. */
+extern int paxos_configured_maintenance_workers(void);
+
 #endif /* PAXOS_BASE_WORKER_SETTINGS_H */

@@ -52,6 +52,7 @@
 #include "base/subtransaction.h"
 #include "gate/index_code.h"
 #include "indexes/build.h"
+#include "indexes/parallel_build.h"
 #include "row_locks/access_method.h"
 
 typedef struct Build
@@ -129,6 +130,27 @@ discard_failed_build(Relation index, IndexInfo *info)
 	info->ii_PredicateState = NULL;
 }
 
+/* False if there is no result.  A failure of the workers themselves must not become that of the command. */
+static bool
+build_in_parallel(Build *build)
+{
+	int planned = build->info->ii_ParallelWorkers;
+	int workers = paxos_parallel_build_workers(build->table, build->index);
+	ErrorData *error;
+
+	if (workers == 0)
+		return false;
+	build->info->ii_ParallelWorkers = workers;
+	error = paxos_catch_error(run_build, build);
+	build->info->ii_ParallelWorkers = planned;
+	if (error == NULL)
+		return true;
+	if (!may_be_of_dead_row(error, build->index))
+		ReThrowError(error);
+	discard_failed_build(build->index, build->info);
+	return false;
+}
+
 static IndexBuildResult *
 build_despite_dead_rows(Relation table, Relation index, IndexInfo *info)
 {
@@ -140,6 +162,8 @@ build_despite_dead_rows(Relation table, Relation index, IndexInfo *info)
 	index->rd_indam->ambuild = GetIndexAmRoutineByAmId(index->rd_rel->relam, false)->ambuild;
 	if (is_plain_btree(index, info) && is_empty)
 		return build_empty_btree(index, info);
+	if (!is_empty && !paxos_rows_are_hidden && build_in_parallel(&build))
+		return build.result;
 	if (IsolationUsesXactSnapshot() || is_empty)
 		return index->rd_indam->ambuild(table, index, info);
 	error = paxos_catch_error(run_build, &build);

@@ -13,6 +13,7 @@
  */
 #include "postgres.h"
 
+#include "access/genam.h"
 #include "access/htup_details.h"
 #include "access/xact.h"
 #include "catalog/index.h"
@@ -44,6 +45,7 @@
 #include "ddl/bindings/resolution.h"
 #include "deadlocks/session.h"
 #include "indexes/builder.h"
+#include "indexes/parallel_build.h"
 #include "indexes/member_calls.h"
 #include "session/wait.h"
 #include "tables/pending_index.h"
@@ -63,6 +65,8 @@ void
 paxos_index_builder_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id,
 						   void *arg)
 {
+	Relation index;
+
 	if (!marks_next_relation || access != OAT_POST_CREATE || class_id != RelationRelationId)
 		return;
 	marks_next_relation = false;
@@ -71,6 +75,11 @@ paxos_index_builder_access(ObjectAccessType access, Oid class_id, Oid object_id,
 	paxos_binding_note(class_id, object_id, 0);
 	paxos_binding_check_noted();
 	paxos_impostors_end();
+
+	/* Not as a setting, which DefineIndex() would take back before the build. */
+	index = index_open(object_id, NoLock);
+	max_parallel_maintenance_workers = paxos_parallel_build_limit(index);
+	index_close(index, NoLock);
 }
 
 /* An abort restores the user of the transaction's start, who is the owner after the first commit. */
@@ -82,6 +91,7 @@ paxos_index_builder_at_abort(void)
 	SetUserIdAndSecContext(caller, 0);
 	caller = InvalidOid;
 	marks_next_relation = false;
+	max_parallel_maintenance_workers = 0;
 	paxos_end_trying(false);
 }
 
@@ -177,6 +187,7 @@ build(const PaxosDdlOp *op, Oid table, uint64 key, MemoryContext context)
 	paxos_binding_expect(op);
 	paxos_needed_extensions_check(op, false);
 	index = PaxosDefineIndex(table, stmt).objectId;
+	max_parallel_maintenance_workers = 0;
 
 	/* Its last transaction, which makes the index valid, is still open. */
 	LockRelationOid(table, ShareUpdateExclusiveLock);
