@@ -6,12 +6,13 @@
  * process of its own.
  */
 #include <ctype.h>
-#include <iconv.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
+
+#include <openssl/pkcs12.h>
 
 #include "text.h"
 
@@ -99,22 +100,16 @@ trimmed(const char *text)
 static char *
 as_utf8(Buffer bytes)
 {
-	size_t room = 2 * bytes.length;
-	char *text;
-	char *end;
-	iconv_t converter;
-	bool converted;
+	char *big_endian = bytes.data;
 
-	if (!starts_with(bytes.data, "\xff\xfe") && !starts_with(bytes.data, "\xfe\xff"))
-		return strlen(bytes.data) == bytes.length ? format("%s", bytes.data) : NULL;
-	converter = iconv_open("UTF-8", "UTF-16");
-	if ((intptr_t) converter == -1)
-		return NULL;
-	text = end = format("%*s", (int) room, "");
-	converted = iconv(converter, &bytes.data, &bytes.length, &end, &room) != (size_t) -1;
-	iconv_close(converter);
-	*end = '\0';
-	return converted && text + strlen(text) == end ? text : NULL;
+	if (starts_with(bytes.data, "\xff\xfe"))
+	{
+		big_endian = format("%*s", (int) bytes.length, "");
+		swab(bytes.data, big_endian, (ssize_t) bytes.length);
+	}
+	if (starts_with(big_endian, "\xfe\xff"))
+		return OPENSSL_uni2utf8((unsigned char *) big_endian, (int) bytes.length);
+	return strlen(bytes.data) == bytes.length ? format("%s", bytes.data) : NULL;
 }
 
 char *

@@ -10,7 +10,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cluster.h"
@@ -245,7 +245,7 @@ check_initial_files(void)
 	}
 }
 
-/* The copies are in memory, because one has a password, and the root file system can be read-only. */
+/* One has a password, so the copies are in memory, and have no name.  The command may read them after it has given up root. */
 void
 substitute_initial_files(void)
 {
@@ -254,13 +254,14 @@ substitute_initial_files(void)
 		const char *name = initial_files[i].variable;
 		Buffer bytes = variable(name) != NULL ? file_named_by(name) : (Buffer){0};
 		const char *text = bytes.data != NULL ? saved_text(bytes) : NULL;
+		char path[] = "/dev/shm/paxosctl-XXXXXX";
 		int fd;
 
 		text = text != NULL ? initial_files[i].tidy(text) : NULL;
 		if (text == NULL || equal(bytes.data, text) || equal(bytes.data, format("%s\n", text)))
 			continue;
-		fd = memfd_create(name, 0);
-		if (fd < 0 || dprintf(fd, "%s\n", text) < 0 ||
+		fd = mkstemp(path);
+		if (fd < 0 || unlink(path) != 0 || fchmod(fd, 0444) != 0 || dprintf(fd, "%s\n", text) < 0 ||
 			setenv(name, format("/proc/self/fd/%d", fd), 1) != 0)
 			fail_system("could not copy the file that %s names", name);
 	}

@@ -138,7 +138,7 @@ run_initialization(char **command, bool is_empty)
 	pid_t ended;
 	int status = 0;
 
-	if (child == 0 && options.init_command != NULL)
+	if (child == 0 && is_empty && options.init_command != NULL)
 		substitute_initial_files();
 	if (child == 0)
 		become_program(command);
