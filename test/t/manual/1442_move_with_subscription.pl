@@ -14,7 +14,7 @@ my ($subscribe, $copying, $switch) =
 # Without initdb's options of newer versions.
 sub old_server
 {
-	my $server = PaxosCluster->new(nodes => 1, extension => 0, conf => "wal_level = logical\nshared_preload_libraries = ''")->node(1);
+	my $server = PaxosCluster->new(nodes => 1, extension => 0, database => 'app', conf => "wal_level = logical\nshared_preload_libraries = ''")->node(1);
 	return $server if !$ENV{OLD_BINDIR};
 	my $datadir = $server->datadir;
 	my $conf = slurp("$datadir/postgresql.conf") =~ s/\A.*^(?=listen_addresses)//msr;
@@ -28,7 +28,8 @@ sub old_server
 }
 
 my $old = old_server();
-my $c = PaxosCluster->new(nodes => 3, database => 'app', conf => "wal_retrieve_retry_interval = 200ms\nmax_worker_processes = 16");
+$old->sql('CREATE DATABASE app', database => 'postgres');
+my $c = PaxosCluster->new(nodes => 3, database => 'app', conf => 'wal_retrieve_retry_interval = 200ms');
 my $db1 = $c->await_followers;
 $db1->sql('SELECT paxos_replicate_database()');
 note 'from PostgreSQL ' . $old->sql('SHOW server_version');
@@ -49,10 +50,15 @@ sub shell
 shell('pgbench -i -q --foreign-keys "$OLD"', 'the old server has data');
 $old->sql(<<'END');
 CREATE ROLE shop LOGIN;
+ALTER DATABASE app OWNER TO shop;
+ALTER DATABASE app SET search_path = shop, public;
+ALTER ROLE shop IN DATABASE app SET timezone = 'Asia/Tokyo';
 CREATE SCHEMA shop AUTHORIZATION shop;
 SET ROLE shop;
 CREATE TABLE shop."Orders" (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, client int, placed timestamptz DEFAULT now());
 CREATE SEQUENCE shop.ticket START 500;
+CREATE SEQUENCE shop."It's";
+SELECT setval('shop."It''s"', 9000, false);
 CREATE TABLE shop.audit (ticket bigint DEFAULT nextval('shop.ticket'), id bigint);
 CREATE FUNCTION shop.audit() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO shop.audit (id) VALUES (NEW.id); RETURN NULL; END';
 CREATE TRIGGER audit AFTER INSERT ON shop."Orders" FOR EACH ROW EXECUTE FUNCTION shop.audit();
@@ -63,6 +69,7 @@ $old->poll_sql('SELECT count(*) > 10 FROM pgbench_history');
 
 shell($subscribe, 'the schema is copied, and the subscription is created');
 $db1->poll_sql($copying, 0);
+unlike($db1->log_since(0), qr/out of background worker slots/, 'the default number of workers is enough');
 my $history = $old->sql('SELECT count(*) FROM pgbench_history');
 $db1->poll_sql("SELECT count(*) > $history + 20 FROM pgbench_history");
 $db1->kill9;
@@ -87,5 +94,7 @@ for my $table ((map { "pgbench_$_" } qw(accounts branches tellers history)), 'sh
 my $ORDER = 'INSERT INTO shop."Orders" DEFAULT VALUES; SELECT max(id), max(ticket) FROM shop.audit';
 my ($other) = grep { $_ != $db1 } $c->nodes;
 is($other->sql($ORDER, user => 'shop'), $old->sql($ORDER, user => 'shop'), 'the application goes on with the same numbers');
+my $MIGRATE = q{CREATE TABLE public.new (); CREATE SCHEMA more; SELECT nextval('"It''s"'), current_setting('timezone'), count(*) FROM "Orders"};
+is($other->sql($MIGRATE, user => 'shop'), $old->sql($MIGRATE, user => 'shop'), '... as the owner of the database, and with its settings');
 is($old->sql('SELECT count(*) FROM pg_replication_slots'), 0, 'no slot is left');
 done_testing();
