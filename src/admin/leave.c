@@ -62,6 +62,7 @@
 #include "large_objects/catalog.h"
 #include "logical/progress.h"
 #include "logical/subscribed.h"
+#include "logical/subscription_apply.h"
 #include "net/connection.h"
 #include "replicated/closed.h"
 #include "replicated/database.h"
@@ -282,6 +283,7 @@ clear_tables(Purpose purpose)
 	else
 		paxos_close_if_replicated();
 	paxos_becoming_give_up_all();
+	paxos_subscriptions_leave(purpose == DETACH);
 	if (purpose == DETACH)
 		make_replicated_local();
 	else

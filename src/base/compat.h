@@ -521,6 +521,24 @@ paxos_have_free_procs(int n)
 #define PaxosSetSubscribedState UpdateSubscriptionRelState
 #endif
 
+/* The workers of a subscription, under LogicalRepWorkerLock; and a connection to the publisher of a Subscription. */
+#if PG_VERSION_NUM >= 180000
+#define PaxosSubscriptionWorkers(subscription) logicalrep_workers_find(subscription, true, false)
+#else
+#define PaxosSubscriptionWorkers(subscription) logicalrep_workers_find(subscription, true)
+#endif
+#if PG_VERSION_NUM >= 170000
+#define PaxosConnectToPublisher(s, error)                                                    \
+	walrcv_connect((s)->conninfo, true, true, (s)->passwordrequired && !(s)->ownersuperuser, \
+				   (s)->name, error)
+#elif PG_VERSION_NUM >= 160000
+#define PaxosConnectToPublisher(s, error)                                                    \
+	walrcv_connect((s)->conninfo, true, (s)->passwordrequired && !superuser_arg((s)->owner), \
+				   (s)->name, error)
+#else
+#define PaxosConnectToPublisher(s, error) walrcv_connect((s)->conninfo, true, (s)->name, error)
+#endif
+
 /* Marks a replication slot as one that has lost its WAL, before its restart_lsn is cleared. */
 #if PG_VERSION_NUM >= 160000
 #define PaxosSlotMarkLost(slot) ((slot)->data.invalidated = RS_INVAL_WAL_REMOVED)

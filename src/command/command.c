@@ -870,6 +870,9 @@ get_new_values(PaxosReader *r, PaxosSetRow *row, const Before *key)
 static bool
 is_extra_row(const PaxosSetRow *row, int version)
 {
+	if (row->what == PAXOS_ROW_SUBSCRIPTION)
+		return version >= PAXOS_VERSION_1_4 && row->n_key == 0 &&
+			   row->n_row == PAXOS_SUBSCRIPTION_ROW_COLUMNS;
 	return version >= PAXOS_VERSION_1_3 && row->n_key == 0 &&
 		   ((row->what == PAXOS_ROW_MESSAGE && row->n_row == PAXOS_MESSAGE_COLUMNS) ||
 			(row->what == PAXOS_ROW_PROGRESS && row->n_row == PAXOS_PROGRESS_COLUMNS));

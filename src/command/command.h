@@ -403,6 +403,10 @@ typedef struct PaxosSetTable
 #define PAXOS_PROGRESS_COLUMNS 7
 #define PAXOS_NO_TABLE PG_UINT16_MAX
 
+/* The same from version 6 on (logical/subscription_rows.h). */
+#define PAXOS_ROW_SUBSCRIPTION 12
+#define PAXOS_SUBSCRIPTION_ROW_COLUMNS 7
+
 /* From version 4 on: what has become of the row that had the key before, if there was one. */
 typedef enum PaxosRowFate
 {

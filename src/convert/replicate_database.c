@@ -37,6 +37,7 @@
 #include "extensions/adopt.h"
 #include "keyed/submit.h"
 #include "large_objects/capture.h"
+#include "logical/subscription_ddl.h"
 #include "replicated/database.h"
 #include "roles/origin.h"
 #include "sequences/mode.h"
@@ -238,6 +239,8 @@ ask_for_own_tables(void)
 Datum
 paxos_replicate_database(PG_FUNCTION_ARGS)
 {
+	bool has_converted = false;
+
 	begin_call("paxos_replicate_database()");
 	ask_for_own_tables();
 	if (!paxos_database_replicated())
@@ -249,8 +252,11 @@ paxos_replicate_database(PG_FUNCTION_ARGS)
 		paxos_conversion_unlock_empty(); /* open transactions may be waiting for it */
 		await_open_transactions();
 	}
-	else if (!paxos_convert_database())
+	else if (paxos_convert_database())
+		has_converted = true;
+	else
 		replicate_new_objects(paxos_database_command(true));
+	paxos_subscriptions_convert(!has_converted);
 	paxos_large_objects_convert();
 	PG_RETURN_VOID();
 }

@@ -62,6 +62,7 @@
 #include "large_objects/statement.h"
 #include "large_objects/watch.h"
 #include "leases/cascade.h"
+#include "logical/holder.h"
 #include "logical/subscribed.h"
 #include "logical/unpublished.h"
 #include "reads/definitions.h"
@@ -423,6 +424,7 @@ static void
 emit_log(ErrorData *error)
 {
 	paxos_deadlock_add_detail(error);
+	paxos_holder_note_error(error);
 	if (paxos_check_connection_ends(error))
 		error->output_to_server = false;
 	else if (previous.emit_log != NULL)

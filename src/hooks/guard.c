@@ -91,6 +91,7 @@
 #include "leases/advisory.h"
 #include "leases/session.h"
 #include "logical/subscriber.h"
+#include "logical/subscription_ddl.h"
 #include "logical/unpublished.h"
 #include "roles/origin.h"
 #include "roles/other_database.h"
@@ -398,6 +399,12 @@ route_statement(PaxosUtility *u)
 	}
 	paxos_utility_looks_at(u->query_string);
 	if (paxos_role_statement(u))
+	{
+		if (IsA(parse, ReassignOwnedStmt))
+			paxos_subscriptions_send_owners();
+		return;
+	}
+	if (paxos_subscription_statement(u))
 		return;
 	paxos_serial_prepare(u);
 	paxos_unpublished_check(parse);
@@ -581,6 +588,7 @@ Datum
 paxos_backstop(PG_FUNCTION_ARGS)
 {
 	TriggerData *data = (TriggerData *) fcinfo->context;
+	bool subscribes;
 
 	if (!CALLED_AS_TRIGGER(fcinfo))
 		ereport(ERROR, (errcode(ERRCODE_E_R_I_E_TRIGGER_PROTOCOL_VIOLATED),
@@ -589,11 +597,14 @@ paxos_backstop(PG_FUNCTION_ARGS)
 	if (paxos_runs_script && creating_extension)
 		paxos_refuse(RelationGetRelid(data->tg_relation), "a change by the script of an extension",
 					 NULL);
-	if (paxos_subscriber_announce(data) && TRIGGER_FIRED_BY_TRUNCATE(data->tg_event))
+	subscribes = paxos_subscriber_announce(data);
+	if (subscribes && TRIGGER_FIRED_BY_TRUNCATE(data->tg_event))
 		return PointerGetDatum(NULL);
 	if (TRIGGER_FIRED_FOR_ROW(data->tg_event) &&
 		paxos_writeset_captures(RelationGetRelid(data->tg_relation)))
 	{
+		if (TRIGGER_FIRED_BY_INSERT(data->tg_event) && subscribes)
+			return PointerGetDatum(paxos_subscriber_new_row(data));
 		if (TRIGGER_FIRED_BY_INSERT(data->tg_event))
 			paxos_writeset_proposes(RelationGetRelid(data->tg_relation), data->tg_trigslot);
 		else

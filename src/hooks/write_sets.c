@@ -18,6 +18,7 @@
 #include "leases/fence.h"
 #include "logical/apply.h"
 #include "logical/decoding.h"
+#include "logical/subscription_send.h"
 #include "notify/apply.h"
 #include "notify/capture.h"
 #include "notify/commit_lock.h"
@@ -60,7 +61,9 @@ const PaxosSetFeature paxos_set_features[] = {
 	 .given_up = paxos_becoming_given_up},
 
 	/* logical replication */
-	{.needs_order = paxos_decoding_wanted, .apply_extra_row = paxos_apply_extra_row},
+	{.needs_order = paxos_decoding_wanted,
+	 .put = paxos_subscription_put_keys,
+	 .apply_extra_row = paxos_apply_extra_row},
 
 	/* large objects */
 	{.table_id = PAXOS_LARGE_OBJECT_TABLE_ID,

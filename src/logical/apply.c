@@ -17,6 +17,7 @@
 #include "base/compat.h"
 #include "logical/apply.h"
 #include "logical/progress.h"
+#include "logical/subscription_apply.h"
 
 static void
 emit_message(const PaxosColumn *columns)
@@ -34,6 +35,8 @@ paxos_apply_extra_row(const PaxosSetRow *row)
 {
 	if (row->what == PAXOS_ROW_PROGRESS)
 		paxos_logical_progress_apply(row);
+	else if (row->what == PAXOS_ROW_SUBSCRIPTION)
+		paxos_subscription_apply(row);
 	else if (XLogLogicalInfoActive())
 		emit_message(row->row);
 }

@@ -29,6 +29,7 @@
 #include "base/compat.h"
 #include "base/stand_aside.h"
 #include "logical/subscribed.h"
+#include "logical/subscription_rows.h"
 #include "tables/table.h"
 
 /* The entries of one table, or of all.  'table_id' is not set. */
@@ -74,6 +75,24 @@ paxos_subscribed_tables(void)
 
 		entry->table_id = paxos_table_id(entry->relid);
 		if (entry->table_id == 0)
+			entries = foreach_delete_current (entries, lc);
+	}
+	return entries;
+}
+
+List *
+paxos_subscription_entries(Oid subscription)
+{
+	List *entries = read_entries(InvalidOid);
+	ListCell *lc;
+
+	foreach (lc, entries)
+	{
+		PaxosSubscribed *entry = lfirst(lc);
+
+		if (entry->subscription == subscription)
+			entry->table_id = paxos_table_id(entry->relid);
+		else
 			entries = foreach_delete_current (entries, lc);
 	}
 	return entries;
@@ -130,9 +149,12 @@ unsubscribe(const PaxosSubscribed *entry)
 		WARNING,
 		(errmsg("table \"%s\" is dropped or replaced during its initial copy",
 				get_rel_name(entry->relid)),
-		 errhint(
-			 "Drop replication slot \"%s\" on the publisher, and replication origin \"pg_%u_%u\" here.",
-			 slot, entry->subscription, entry->relid)));
+		 paxos_subscription_by_name(get_subscription_name(entry->subscription, false)) != NULL
+			 ? errhint(
+				   "If it is dropped, refresh the subscription to drop its slot on the publisher.")
+			 : errhint(
+				   "Drop replication slot \"%s\" on the publisher, and replication origin \"pg_%u_%u\" here.",
+				   slot, entry->subscription, entry->relid)));
 }
 
 void

@@ -21,6 +21,9 @@ typedef struct PaxosSubscribed
 /* The consensus tables of all subscriptions, as a list of these. */
 extern List *paxos_subscribed_tables(void);
 
+/* All tables of one.  A local table has table_id 0. */
+extern List *paxos_subscription_entries(Oid subscription);
+
 /* A snapshot has replaced the tables of such a list.  Subscribes their successors. */
 extern void paxos_subscribed_restore(const List *tables);
 

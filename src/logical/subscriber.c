@@ -5,6 +5,8 @@
  * They run no statements, so the backstop announces their changes (hooks/guard.c).  From there on a worker is like a session: each
  * transaction of the publisher, and the initial copy of each table, is one write set.
  *
+ * The workers of a replicated subscription go on in logical/holder.c.  The rest of this comment is about a local one.
+ *
  * A set can be committed without its worker, so it has the publisher's LSN (logical/progress.c).  Any error ends a worker.  The next
  * one takes three steps before PostgreSQL reads its state:
  *
@@ -30,7 +32,6 @@
 #include "replication/logicalworker.h"
 #include "replication/origin.h"
 #include "replication/worker_internal.h"
-#include "storage/lmgr.h"
 #include "utils/fmgrprotos.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
@@ -45,10 +46,14 @@
 #include "base/stand_aside.h"
 #include "ddl/origin/members.h"
 #include "hooks/database_defaults.h"
+#include "logical/holder.h"
 #include "logical/progress.h"
 #include "logical/subscribed.h"
 #include "logical/subscriber.h"
+#include "logical/subscription_send.h"
+#include "logical/workers.h"
 #include "sequences/ordered_catalog.h"
+#include "sequences/subscriber_defaults.h"
 #include "session/send_parts.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
@@ -111,22 +116,12 @@ send_progress(const PaxosLogicalProgress *progress)
 static void
 advance_origin(XLogRecPtr lsn)
 {
-	Oid relid = MyLogicalRepWorker->relid;
-	char *name = OidIsValid(relid) ? psprintf("pg_%u_%u", MySubscription->oid, relid)
-								   : psprintf("pg_%u", MySubscription->oid);
-	RepOriginId origin = replorigin_by_name(name, true);
-
-	if (origin == InvalidRepOriginId)
-		origin = replorigin_create(name);
-	if (replorigin_get_progress(origin, false) >= lsn)
-		return;
-	ereport(
-		LOG,
-		(errmsg(
-			"subscription \"%s\" continues at %X/%X, because the cluster has committed its earlier changes",
-			MySubscription->name, LSN_FORMAT_ARGS(lsn))));
-	LockRelationOid(ReplicationOriginRelationId, RowExclusiveLock);
-	replorigin_advance(origin, lsn, InvalidXLogRecPtr, false, true);
+	if (paxos_origin_advance(MySubscription->oid, MyLogicalRepWorker->relid, lsn))
+		ereport(
+			LOG,
+			(errmsg(
+				"subscription \"%s\" continues at %X/%X, because the cluster has committed its earlier changes",
+				MySubscription->name, LSN_FORMAT_ARGS(lsn))));
 }
 
 static char
@@ -313,6 +308,12 @@ paxos_subscriber_announce(const TriggerData *trigger)
 	return true;
 }
 
+HeapTuple
+paxos_subscriber_new_row(const TriggerData *trigger)
+{
+	return paxos_subscriber_defaults(MySubscription->oid, trigger);
+}
+
 static void
 refuse_local_changes(void)
 {
@@ -364,7 +365,15 @@ before_commit(void)
 	PushActiveSnapshot(GetTransactionSnapshot());
 	end_truncate();
 	if (is_first)
-		start_worker();
+	{
+		if (!paxos_holder_start())
+			start_worker();
+	}
+	else if (paxos_holder_has_started())
+	{
+		refuse_local_changes();
+		paxos_holder_before_commit();
+	}
 	else if (paxos_writeset_pending())
 		add_progress();
 	else if (TransactionIdIsValid(GetTopTransactionIdIfAny()))
@@ -377,12 +386,14 @@ paxos_subscriber_before_commit(void)
 {
 	if (MySubscription != NULL)
 		before_commit();
+	paxos_subscription_check_sent();
 }
 
 void
 paxos_subscriber_at_end(bool aborted)
 {
 	truncated = NIL;
+	paxos_subscription_forget_keys();
 
 	/* With disable_on_error, PostgreSQL 15 goes on to another commit, which would advance the origin past the failed one. */
 	if (aborted && MySubscription != NULL)

@@ -33,6 +33,8 @@
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_policy.h"
 #include "catalog/pg_proc.h"
+#include "catalog/pg_subscription.h"
+#include "catalog/pg_subscription_rel.h"
 #include "catalog/pg_trigger.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
@@ -107,6 +109,8 @@ paxos_reads_definitions(const PlannedStmt *stmt)
 			case PolicyRelationId:
 			case ProcedureRelationId:
 			case RelationRelationId:
+			case SubscriptionRelationId:
+			case SubscriptionRelRelationId:
 			case TriggerRelationId:
 			case TypeRelationId:
 				return true;

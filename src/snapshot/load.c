@@ -97,6 +97,7 @@
 #include "logical/progress.h"
 #include "logical/slots.h"
 #include "logical/subscribed.h"
+#include "logical/subscription_apply.h"
 #include "privileges/snapshot.h"
 #include "replicated/closed.h"
 #include "replicated/database.h"
@@ -700,9 +701,10 @@ begin_settings(void)
 static bool
 is_replaced(const char *name)
 {
-	static const char *const names[] = {"request",           "window", "set_part",
-										"recorded",          "change", "sequence_range",
-										PAXOS_PROGRESS_TABLE};
+	static const char *const names[] = {
+		"request",         "window",         "set_part",           "recorded",
+		"change",          "sequence_range", PAXOS_PROGRESS_TABLE, PAXOS_SUBSCRIPTIONS_TABLE,
+		PAXOS_STATES_TABLE};
 
 	for (int i = 0; i < lengthof(names); i++)
 	{
@@ -885,6 +887,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	List *dropped_roles;
 	List *published;
 	List *subscribed = NIL;
+	List *subscriptions;
 	List *schemas_aside = NIL;
 	PaxosSnapshotSequences sequences = {cxt};
 	bool early;
@@ -1006,6 +1009,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 		(void) paxos_objects_drop(objects, true);
 		subscribed = drop_old_tables(&sequences);
 	}
+	subscriptions = paxos_subscriptions_clear();
 	foreach (lc, parts)
 	{
 		PaxosSourcePart *part = lfirst(lc);
@@ -1023,8 +1027,9 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	restore_publications(published);
 	finish_loading(parts, objects, objects, &sequences, schemas);
 	paxos_impostors_end();
-	paxos_roles_drop(dropped_roles);
 	paxos_subscribed_restore(subscribed);
+	paxos_subscriptions_reload(subscriptions);
+	paxos_roles_drop(dropped_roles);
 	store_state(state);
 	paxos_slots_invalidate();
 	PopActiveSnapshot();

@@ -81,6 +81,7 @@
 #include "large_objects/catalog.h"
 #include "large_objects/snapshot.h"
 #include "logical/progress.h"
+#include "logical/subscription_rows.h"
 #include "privileges/deparse.h"
 #include "replicated/database.h"
 #include "roles/deparse.h"
@@ -327,6 +328,7 @@ paxos_sql_snapshot_open(PG_FUNCTION_ARGS)
 	HeapTupleHeader row;
 	Oid recorded = paxos_internal_relid("recorded");
 	Oid progress = paxos_internal_relid(PAXOS_PROGRESS_TABLE);
+	Oid subscriptions = paxos_internal_relid(PAXOS_SUBSCRIPTIONS_TABLE);
 	Oid database = paxos_internal_relid(PAXOS_DATABASE_TABLE);
 
 	(void) paxos_peer_check(fcinfo, NULL);
@@ -395,6 +397,11 @@ paxos_sql_snapshot_open(PG_FUNCTION_ARGS)
 		(void) add_part(0, paxos_internal_relid(PAXOS_LARGE_OBJECT_TABLE));
 	if (OidIsValid(progress) && has_rows(progress))
 		(void) add_part(0, progress);
+	if (OidIsValid(subscriptions) && has_rows(subscriptions))
+	{
+		(void) add_part(0, subscriptions);
+		(void) add_part(0, paxos_internal_relid(PAXOS_STATES_TABLE));
+	}
 	(void) add_part(0, paxos_internal_relid("configuration"));
 	hold_log();
 

@@ -141,7 +141,7 @@ paxos_statement_treatment(NodeTag tag)
 		case T_AlterTableSpaceOptionsStmt:
 		case T_AlterTableMoveAllStmt:
 		case T_DropTableSpaceStmt:
-		case T_CreateSubscriptionStmt:
+		case T_CreateSubscriptionStmt: /* of a local one; see logical/subscription_ddl.c */
 		case T_AlterSubscriptionStmt:
 		case T_DropSubscriptionStmt:
 			return PAXOS_KIND_LOCAL;

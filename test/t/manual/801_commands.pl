@@ -27,9 +27,9 @@ my %catalogs = (
 		qw(aggregate amop amproc attrdef attribute auth_members authid cast class collation constraint conversion database db_role_setting
 		  default_acl depend description enum event_trigger extension foreign_data_wrapper foreign_server foreign_table index inherits init_privs
 		  largeobject largeobject_metadata namespace opclass operator opfamily partitioned_table policy proc publication publication_namespace publication_rel range rewrite
-		  sequence shdepend shdescription statistic_ext trigger ts_config ts_config_map ts_dict ts_parser ts_template type user_mapping)
+		  sequence shdepend shdescription statistic_ext subscription trigger ts_config ts_config_map ts_dict ts_parser ts_template type user_mapping)
 	],
-	'local by nature' => [qw(parameter_acl replication_origin statistic statistic_ext_data subscription subscription_rel tablespace)],
+	'local by nature' => [qw(parameter_acl replication_origin statistic statistic_ext_data subscription_rel tablespace)],
 	rejected => [qw(am language seclabel shseclabel transform)]);
 my %class_of_catalog;
 for my $kind (keys %catalogs)
