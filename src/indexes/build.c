@@ -130,6 +130,14 @@ discard_failed_build(Relation index, IndexInfo *info)
 	info->ii_PredicateState = NULL;
 }
 
+/* A worker cannot assign the ID that its lock on the index needs. */
+static void
+run_parallel_build(void *arg)
+{
+	(void) GetCurrentTransactionId();
+	run_build(arg);
+}
+
 /* False if there is no result.  A failure of the workers themselves must not become that of the command. */
 static bool
 build_in_parallel(Build *build)
@@ -141,7 +149,7 @@ build_in_parallel(Build *build)
 	if (workers == 0)
 		return false;
 	build->info->ii_ParallelWorkers = workers;
-	error = paxos_catch_error(run_build, build);
+	error = paxos_catch_error(run_parallel_build, build);
 	build->info->ii_ParallelWorkers = planned;
 	if (error == NULL)
 		return true;

@@ -54,16 +54,28 @@ paxos_parallel_build_limit(Relation index)
 	return paxos_configured_maintenance_workers();
 }
 
-/* The learner can share a table with a lock's holder (table_locks/bypass.c).  A worker would wait for that one. */
+/*
+ * The learner can share a table with a lock's holder (table_locks/bypass.c), for which a worker would wait.  GetLockConflicts()
+ * would miss a lock proxy, which has no transaction.
+ */
 static bool
 is_shared(Relation table)
 {
+	const LockData *all = GetLockStatusData();
 	LOCKTAG tag;
-	int n;
+	LOCKMASK conflicts;
 
 	SET_LOCKTAG_RELATION(tag, MyDatabaseId, RelationGetRelid(table));
-	(void) GetLockConflicts(&tag, ShareLock, &n);
-	return n > 0;
+	conflicts = GetLockTagsMethodTable(&tag)->conflictTab[ShareLock];
+	for (int i = 0; i < all->nelements; i++)
+	{
+		const LockInstanceData *lock = &all->locks[i];
+
+		if (lock->pid != MyProcPid && (lock->holdMask & conflicts) != 0 &&
+			memcmp(&lock->locktag, &tag, sizeof(tag)) == 0)
+			return true;
+	}
+	return false;
 }
 
 int
@@ -73,7 +85,7 @@ paxos_parallel_build_workers(Relation table, Relation index)
 	int limit = paxos_parallel_build_limit(index);
 	volatile int n = 0;
 
-	if (limit == 0 || is_shared(table))
+	if (limit == 0)
 		return 0;
 	max_parallel_maintenance_workers = limit;
 	PG_TRY();
@@ -85,5 +97,5 @@ paxos_parallel_build_workers(Relation table, Relation index)
 		max_parallel_maintenance_workers = fixed;
 	}
 	PG_END_TRY();
-	return n;
+	return n > 0 && !is_shared(table) ? n : 0;
 }

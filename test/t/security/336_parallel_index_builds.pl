@@ -27,22 +27,23 @@ for my $workers (2, 0)
 	is($n2->try('SELECT paxos_barrier()')->{err}, '', '... and so does the other node');
 }
 
-# On how many nodes has the statement started workers?
+# The nodes on which the statement has started workers.  A failed one would go unnoticed, because the build is repeated.
 sub parallel_on
 {
 	my ($sql) = @_;
 	my %from = map { $_ => $_->log_size } $n1, $n2;
 	$n1->sql($sql, user => 'app');
 	$n2->sql('SELECT paxos_barrier()');
-	return scalar grep { $_->log_since($from{$_}) =~ /starting background worker process "parallel worker/ } $n1, $n2;
+	return 'failed' if grep { $_->log_since($from{$_}) =~ /parallel worker (ERROR|FATAL)/ } $n1, $n2;
+	return join ' ', map { $_->id } grep { $_->log_since($from{$_}) =~ /starting background worker process "parallel worker/ } $n1, $n2;
 }
-is(parallel_on($_), 2, "workers for $_") for 'CREATE INDEX ON t (v)', 'CREATE INDEX CONCURRENTLY ON t (v, id)', 'BEGIN; CREATE INDEX ON t (id, v); COMMIT';
-is(parallel_on($_), 0, "none for $_")
+is(parallel_on($_), '1 2', "workers for $_") for 'CREATE INDEX ON t (v)', 'CREATE INDEX CONCURRENTLY ON t (v, id)', 'BEGIN; CREATE INDEX ON t (id, v); COMMIT';
+is(parallel_on($_), '', "none for $_")
   for 'CREATE INDEX ON t (lower(v))', 'CREATE INDEX CONCURRENTLY ON t (id) WHERE wrapper(v) > 0', 'CREATE INDEX CONCURRENTLY ON t (wrapper(v))';
 
 # The learners share this table lock with its holders, for which a worker would wait.
-$n1->sql($_, user => 'app') for 'ALTER TABLE t ADD UNIQUE (v)', 'BEGIN; ALTER TABLE t ADD UNIQUE (v, id); COMMIT';
-is($n2->sql_after_barrier(q{SELECT count(*) FROM pg_constraint WHERE conrelid = 't'::regclass AND contype = 'u'}), 2, 'a constraint is built under a shared lock');
+like(parallel_on('ALTER TABLE t ADD UNIQUE (v)'), qr/^1?$/, 'none under a lock that the learner shares with a proxy');
+is(parallel_on('BEGIN; ALTER TABLE t ADD UNIQUE (v, id); COMMIT'), '1', 'in a transaction, only on its node');
 
 $n1->sql(q{CREATE TABLE u (id int PRIMARY KEY, n int, v text) WITH (parallel_workers = 2)});
 $n1->sql(q{INSERT INTO u SELECT 1, 1, string_agg(md5(g::text), '') FROM generate_series(1, 500) g; INSERT INTO u VALUES (2, 1, 'short')});
