@@ -10,6 +10,9 @@
  *	- all rows of a table FOR KEY SHARE, or all its drawn numbers, if nobody has requested a conflicting mode.  All nodes
  *	  can keep these at once, so that foreign keys and serial keys need no message.
  *
+ * A transaction that knows its next rows can also have them kept *ahead*, without advice.  These locks serve only that
+ * transaction and end with it.  It still takes its own locks one by one, so other transactions cannot tell.
+ *
  * A run has one place, which its key gives, and is forgotten if another needs that.  Nothing depends on advice.
  *
  * Not its business: the messages by which locks are kept and recalled (px_lock_manager.c).
@@ -120,6 +123,18 @@ px_lock_keep_discourage(px_lock_keep *k, const px_lock_table *t, const px_lock *
 		run_of(k, t, kept->key, kept->node)->length = 0;
 }
 
+/* Without its intent lock, another node could keep the table, and have a private lock on the row. */
+static bool
+lacks_intent(px_lock_table *t, const px_lock *kept)
+{
+	px_lock intent = *kept;
+
+	intent.key = px_key_any(kept->table);
+	intent.scope = PX_LOCK_INTENT;
+	return px_lock_is_ahead(kept) && kept->scope == PX_LOCK_ROW &&
+		   px_lock_keep_find_of(t, kept->owner, &intent, PX_LOCK_GRANTED) == 0;
+}
+
 bool
 px_lock_keep_is_free(px_lock_table *t, px_lock_ref ref)
 {
@@ -130,7 +145,7 @@ px_lock_keep_is_free(px_lock_table *t, px_lock_ref ref)
 	for (px_lock_ref r = 0; is_free && (r = px_lock_next_of_key(t, kept->key, r)) != 0;)
 		is_free =
 			px_lock_at(t, r)->state > PX_LOCK_GRANTED || !px_lock_blocks(kept, px_lock_at(t, r));
-	return is_free;
+	return is_free && !lacks_intent(t, kept);
 }
 
 /* ---- the other nodes ---- */
@@ -154,7 +169,8 @@ find_at(px_lock_table *t, uint64_t key, const px_lock *lock, px_lock_state state
 	{
 		const px_lock *kept = px_lock_at(t, ref);
 
-		if (px_lock_is_kept(kept) && kept->state == state && px_lock_keep_includes(kept, lock))
+		if (px_lock_is_kept(kept) && !px_lock_is_ahead(kept) && kept->state == state &&
+			px_lock_keep_includes(kept, lock))
 			break;
 	}
 	return ref;
@@ -168,6 +184,22 @@ px_lock_keep_find(px_lock_table *t, const px_lock *lock, px_lock_state state)
 	if (ref != 0 || lock->scope != PX_LOCK_ROW)
 		return ref;
 	return find_at(t, px_key_any(lock->table), lock, state);
+}
+
+px_lock_ref
+px_lock_keep_find_of(px_lock_table *t, uint32_t keeper, const px_lock *lock, px_lock_state state)
+{
+	px_lock_ref ref = 0;
+
+	while ((ref = px_lock_next_of_key(t, lock->key, ref)) != 0)
+	{
+		const px_lock *kept = px_lock_at(t, ref);
+
+		if (kept->node == lock->node && kept->owner == keeper && kept->state == state &&
+			px_lock_keep_includes(kept, lock))
+			break;
+	}
+	return ref;
 }
 
 uint32_t

@@ -43,8 +43,12 @@ extern bool px_lock_keep_is_free(px_lock_table *t, px_lock_ref ref);
 /* Does every lock that conflicts with 'lock' conflict with 'kept', or need an intent lock that does? */
 extern bool px_lock_keep_includes(const px_lock *kept, const px_lock *lock);
 
-/* A kept lock in this state that includes 'lock', or 0. */
+/* A kept lock in this state that includes 'lock', or 0.  Those that are kept ahead do not count. */
 extern px_lock_ref px_lock_keep_find(px_lock_table *t, const px_lock *lock, px_lock_state state);
+
+/* The same among those of one keeper on the node of 'lock'. */
+extern px_lock_ref px_lock_keep_find_of(px_lock_table *t, uint32_t keeper, const px_lock *lock,
+										px_lock_state state);
 
 /* The owner for a new kept lock.  If it still has one, that must be given back first. */
 extern uint32_t px_lock_keep_next_owner(px_lock_keep *k);

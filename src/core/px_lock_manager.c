@@ -550,7 +550,7 @@ add_remote(px_locks *l, px_node from, px_lock lock)
 
 	lock.node = from;
 	lock.slot = 0;
-	if (lock.state == PX_LOCK_WAITING && !px_lock_is_kept(&lock))
+	if (lock.state == PX_LOCK_WAITING && (!px_lock_is_kept(&lock) || px_lock_is_ahead(&lock)))
 		lock.flags |= px_lock_keep_advise(keep(l), &l->table, &lock);
 	ref = px_lock_add(&l->table, &lock);
 	if (ref != 0)
@@ -642,24 +642,48 @@ report_private(px_locks *l, const px_lock *kept)
 
 /* The release stands for those of all private locks, so it names the node's last commit. */
 static void
-give_back(px_locks *l, uint32_t keeper)
+give_back_from(px_locks *l, uint32_t keeper, uint64_t from_id)
 {
-	px_lock_ref ref = px_lock_next_of_owner(&l->table, l->self, keeper, 0);
-
-	*px_lock_keep_used_at(keep(l), keeper) = 0;
-	if (ref == 0)
-		return;
-	report_private(l, px_lock_at(&l->table, ref));
-	px_locks_release(l, keeper, 0, l->committed);
+	for (px_lock_ref ref = 0; (ref = px_lock_next_of_owner(&l->table, l->self, keeper, ref)) != 0 &&
+							  px_lock_at(&l->table, ref)->id >= from_id;)
+		report_private(l, px_lock_at(&l->table, ref));
+	px_locks_release(l, keeper, from_id, l->committed);
 }
 
-/* A recall can overtake the grant, and can be about a lock that has been given back. */
+static void
+give_back(px_locks *l, uint32_t keeper)
+{
+	*px_lock_keep_used_at(keep(l), keeper) = 0;
+	give_back_from(l, keeper, 0);
+}
+
+/* The lock of this node that a message of the manager names; NULL if it has been released. */
+static px_lock *
+find_named(px_locks *l, const px_lock *named)
+{
+	px_lock_ref ref = 0;
+	px_lock *lock;
+
+	do
+	{
+		ref = px_lock_next_of_owner(&l->table, l->self, named->owner, ref);
+		lock = ref != 0 ? px_lock_at(&l->table, ref) : NULL;
+	} while (lock != NULL && lock->id > named->id);
+	return lock != NULL && lock->id == named->id ? lock : NULL;
+}
+
+/*
+ * A recall can overtake the grant, and can be about a lock that has been given back.  A lock that is kept ahead takes the
+ * later ones with it, so no row outlasts its intent lock.
+ */
 static void
 take_recall(px_locks *l, const px_lock *named)
 {
-	px_lock_ref ref = px_lock_next_of_owner(&l->table, l->self, named->owner, 0);
-
-	if (ref != 0 && px_lock_is_kept(named) && px_lock_at(&l->table, ref)->id == named->id)
+	if (!px_lock_is_kept(named) || find_named(l, named) == NULL)
+		return;
+	if (px_lock_is_ahead(named))
+		give_back_from(l, named->owner, named->id);
+	else
 		give_back(l, named->owner);
 }
 
@@ -717,6 +741,20 @@ follow_advice(px_locks *l, const px_lock *granted)
 	}
 }
 
+/* The kept lock under which this node may grant the request, or 0.  One that is kept ahead has room at the manager. */
+static px_lock_ref
+find_cover(px_locks *l, const px_lock *lock)
+{
+	px_lock_table *t = &l->table;
+	px_lock_ref kept = 0;
+
+	if ((lock->flags & PX_LOCK_RESERVED) != 0 || t->unreserved <= UNRESERVED_PRIVATE(t->capacity))
+		kept = px_lock_keep_find(t, lock, PX_LOCK_GRANTED);
+	return kept != 0
+			   ? kept
+			   : px_lock_keep_find_of(t, PX_LOCK_AHEAD_OF(lock->owner), lock, PX_LOCK_GRANTED);
+}
+
 /* Keyed operations are left to the manager, because they conflict with the transactions of their own node. */
 static bool
 grant_privately(px_locks *l, px_lock_ref ref)
@@ -726,13 +764,12 @@ grant_privately(px_locks *l, px_lock_ref ref)
 	px_lock_ref kept;
 
 	if (t->n_kept == 0 || manages(l) || !is_confirmed(l) || (lock->flags & PX_LOCK_KEYED) != 0 ||
-		((lock->flags & PX_LOCK_RESERVED) == 0 &&
-		 t->unreserved > UNRESERVED_PRIVATE(t->capacity)) ||
-		px_lock_awaits_intent(t, ref) || (kept = px_lock_keep_find(t, lock, PX_LOCK_GRANTED)) == 0)
+		px_lock_awaits_intent(t, ref) || (kept = find_cover(l, lock)) == 0)
 		return false;
 	px_lock_grant(t, lock, px_lock_at(t, kept)->slot);
 	lock->flags |= PX_LOCK_PRIVATE;
-	*px_lock_keep_used_at(keep(l), px_lock_at(t, kept)->owner) = l->now;
+	if (!px_lock_is_ahead(px_lock_at(t, kept)))
+		*px_lock_keep_used_at(keep(l), px_lock_at(t, kept)->owner) = l->now;
 	return true;
 }
 
@@ -747,7 +784,7 @@ forget_kept(px_locks *l)
 		lock->flags &= (uint8_t) ~PX_LOCK_PRIVATE;
 		if (!px_lock_is_kept(lock))
 			continue;
-		if (lock->node == l->self)
+		if (lock->node == l->self && !px_lock_is_ahead(lock))
 			*px_lock_keep_used_at(keep(l), lock->owner) = 0;
 		px_lock_remove(&l->table, ref, 0);
 	}
@@ -828,19 +865,12 @@ enter_epoch(px_locks *l, const px_lock_epoch *epoch, bool member)
 		count_report(l, l->committed);
 }
 
-/* The request of this node that a message of the manager names; NULL if it has been withdrawn. */
 static px_lock *
 find_waiting(px_locks *l, const px_lock *named)
 {
-	px_lock_ref ref = 0;
-	px_lock *lock;
+	px_lock *lock = find_named(l, named);
 
-	do
-	{
-		ref = px_lock_next_of_owner(&l->table, l->self, named->owner, ref);
-		lock = ref != 0 ? px_lock_at(&l->table, ref) : NULL;
-	} while (lock != NULL && lock->id > named->id);
-	return lock != NULL && lock->id == named->id && lock->state == PX_LOCK_WAITING ? lock : NULL;
+	return lock != NULL && lock->state == PX_LOCK_WAITING ? lock : NULL;
 }
 
 /* A waiting implicit lock counts its marks in its slot. */
@@ -873,7 +903,7 @@ take_answer(px_locks *l, const px_lock *decided, uint32_t n_marks)
 		answer(l, lock);
 	if (lock->state == PX_LOCK_GRANTED)
 		follow_advice(l, decided);
-	else if (px_lock_is_kept(lock))
+	else if (px_lock_is_kept(lock) && !px_lock_is_ahead(lock))
 		give_back(l, lock->owner);
 }
 
@@ -1131,6 +1161,45 @@ px_locks_request(px_locks *l, const px_lock *request)
 	tell_manager(l, PX_LOCK_MSG_LOCK, &lock);
 	decide(l, ref);
 	return lock.id;
+}
+
+bool
+px_locks_needs_message(px_locks *l, const px_lock *request)
+{
+	px_lock lock = *request;
+
+	lock.node = l->self;
+	return !manages(l) && find_cover(l, &lock) == 0;
+}
+
+void
+px_locks_keep_ahead(px_locks *l, const px_lock *request)
+{
+	px_lock_table *t = &l->table;
+	px_lock lock = {.key = request->key,
+					.table = request->table,
+					.owner = PX_LOCK_AHEAD_OF(request->owner),
+					.node = l->self,
+					.modes = request->modes,
+					.scope = request->scope};
+
+	PX_ASSERT(px_lock_is_ahead(&lock) && lock.scope <= PX_LOCK_INTENT);
+	if (!l->member || manages(l) || !may_keep(l) ||
+		(lock.scope == PX_LOCK_ROW && !px_locks_needs_message(l, request)) ||
+		px_lock_keep_find_of(t, lock.owner, &lock, PX_LOCK_GRANTED) != 0 ||
+		px_lock_keep_find_of(t, lock.owner, &lock, PX_LOCK_WAITING) != 0)
+		return;
+	lock.id = ++l->last_id;
+	if (px_lock_add(t, &lock) == 0)
+		return;
+	l->requests++;
+	tell_manager(l, PX_LOCK_MSG_LOCK, &lock);
+}
+
+void
+px_locks_give_back_ahead(px_locks *l, uint32_t owner)
+{
+	give_back_from(l, PX_LOCK_AHEAD_OF(owner), 0);
 }
 
 px_lock_state

@@ -57,6 +57,16 @@ extern px_lock_state px_locks_state(px_locks *l, uint32_t owner, uint64_t from_i
 /* Releases or withdraws them.  'committed' is a slot by which the transaction has committed, or 0. */
 extern void px_locks_release(px_locks *l, uint32_t owner, uint64_t from_id, px_slot committed);
 
+/* Would that request have to wait for the answer of another node? */
+extern bool px_locks_needs_message(px_locks *l, const px_lock *request);
+
+/*
+ * The owner, a number below 2^30, will probably make this request soon.  Asks to keep the lock ahead, so that the request
+ * needs no message.  A row must follow its intent lock.  The owner must give these locks back when it ends, or earlier.
+ */
+extern void px_locks_keep_ahead(px_locks *l, const px_lock *request);
+extern void px_locks_give_back_ahead(px_locks *l, uint32_t owner);
+
 /*
  * May another transaction have locked this row?  If not, the holder of an implicit lock may add the row to its own
  * list, provided that no other call is made in between.  Otherwise it must hold a lock on the row while it does so.

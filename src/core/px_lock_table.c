@@ -74,7 +74,8 @@ has_room(const px_lock_table *t, const px_lock *lock)
 	bool stays_on_row = lock->scope == PX_LOCK_ROW && (lock->flags & PX_LOCK_BRIEF) == 0;
 
 	if (px_lock_is_kept(lock))
-		return t->n_kept < PX_LOCK_KEPT_ROOM(t->capacity);
+		return t->n_kept < PX_LOCK_KEPT_ROOM(t->capacity) &&
+			   (!px_lock_is_ahead(lock) || t->unreserved < t->capacity / 2);
 	if (t->used == t->capacity)
 		return false;
 	return (lock->flags & PX_LOCK_RESERVED) != 0 || lock->state == PX_LOCK_GRANTED ||
@@ -85,7 +86,7 @@ static void
 count(px_lock_table *t, const px_lock *lock, uint32_t by)
 {
 	*(px_lock_is_kept(lock) ? &t->n_kept : &t->used) += by;
-	if (!px_lock_is_kept(lock) && (lock->flags & PX_LOCK_RESERVED) == 0)
+	if (px_lock_is_kept(lock) ? px_lock_is_ahead(lock) : (lock->flags & PX_LOCK_RESERVED) == 0)
 		t->unreserved += by;
 	if (lock->scope == PX_LOCK_IMPLICIT)
 		t->n_implicit += by;

@@ -40,6 +40,9 @@ typedef enum px_lock_scope
 /* Owners from this number on are no processes.  Each has one lock that its node keeps. */
 #define PX_LOCK_KEEPER UINT32_C(0x80000000)
 
+/* This one has all the locks that the node keeps *ahead* of a transaction.  Not before release 1.4. */
+#define PX_LOCK_AHEAD_OF(owner) (~(uint32_t) (owner))
+
 /* Kept locks have room of their own. */
 #define PX_LOCK_KEPT_ROOM(capacity) ((capacity) / 4)
 
@@ -69,6 +72,12 @@ static inline bool
 px_lock_is_kept(const px_lock *lock)
 {
 	return lock->owner >= PX_LOCK_KEEPER;
+}
+
+static inline bool
+px_lock_is_ahead(const px_lock *lock)
+{
+	return lock->owner >= PX_LOCK_AHEAD_OF(PX_LOCK_KEEPER / 2 - 1);
 }
 
 /* Locks are named by their position, from 1 on.  0 is none. */
@@ -107,7 +116,7 @@ typedef struct px_lock_table
 	uint32_t capacity;
 	uint32_t n_kept;
 	uint32_t used;       /* by transactions */
-	uint32_t unreserved; /* of those, the entries without PX_LOCK_RESERVED */
+	uint32_t unreserved; /* those without PX_LOCK_RESERVED, and the locks that are kept ahead */
 	px_lock_ref highest; /* entries above it have never been used */
 	px_lock_ref free;
 	uint64_t secret;     /* an odd random number, by which keys are hashed */

@@ -7,7 +7,8 @@
  * its own pace.  Transactions lock rows in ascending order, so they cannot deadlock.  Each reads the counters of the
  * rows that it changes from its node, and commits through the real window (px_window.h).  Some escalate: they take an
  * implicit lock on the table, and list their rows.  Inquiries about those lists are answered late, and in any order.
- * In some runs most transactions use only modes that let nodes keep the table.
+ * In some runs most transactions use only modes that let nodes keep the table.  In some they have rows kept ahead, in any
+ * order and whether they will lock them or not.
  *
  * At no moment
  *	- is an increment lost, whatever the lock manager forgets;
@@ -108,6 +109,8 @@ typedef enum Situation
 	SEEN_ROW_RECALLED,
 	SEEN_TABLE_RECALLED,
 	SEEN_EXPIRY,
+	SEEN_AHEAD_USED,
+	SEEN_AHEAD_RECALLED,
 	N_SITUATIONS
 } Situation;
 
@@ -124,7 +127,9 @@ static const char *const situations[N_SITUATIONS] = {"a request waits",
 													 "a lock is granted without a message",
 													 "a kept row is recalled",
 													 "a kept table is recalled",
-													 "a kept lock expires"};
+													 "a kept lock expires",
+													 "a lock that is kept ahead is used",
+													 "a lock that is kept ahead is recalled"};
 static uint64_t seen[N_SITUATIONS];
 
 static struct
@@ -137,7 +142,7 @@ static struct
 	bool forgotten; /* the lock manager may have lost a lock */
 	bool ending;
 	bool draining;
-	uint8_t modes;  /* that all nodes know */
+	bool ahead;     /* transactions have locks kept ahead */
 	unsigned habit; /* which modes the other transactions use */
 	int rarity;     /* one in so many transactions may use any mode */
 	px_node only;   /* the only node with clients, or 0 */
@@ -208,9 +213,9 @@ flush(px_node n)
 
 		if (action.kind == PX_LOCK_WAKE)
 			continue;
-		if ((action.message.lock.modes & ~world.modes) != 0)
-			wrong("a message has a mode that release 1.2 does not know");
-		if (action.message.kind == PX_LOCK_MSG_RECALL)
+		if (action.message.kind == PX_LOCK_MSG_RECALL && px_lock_is_ahead(&action.message.lock))
+			seen[SEEN_AHEAD_RECALLED]++;
+		else if (action.message.kind == PX_LOCK_MSG_RECALL)
 			seen[action.message.lock.scope == PX_LOCK_ROW ? SEEN_ROW_RECALLED
 														  : SEEN_TABLE_RECALLED]++;
 		if (action.message.kind == PX_LOCK_MSG_APPOINT ||
@@ -347,6 +352,32 @@ release(px_node n, Client *c, uint64_t from_id, px_slot committed)
 }
 
 static void
+give_back_ahead(px_node n, const Client *c)
+{
+	px_locks_give_back_ahead(world.nodes[n].locks, owner_of(n, c));
+	flush(n);
+}
+
+static void
+keep_ahead(px_node n, const Client *c)
+{
+	px_lock lock = {
+		.key = TABLE_KEY, .owner = owner_of(n, c), .modes = c->modes, .scope = PX_LOCK_INTENT};
+
+	if (!world.ahead || c->flags != 0 || !one_in(3))
+		return;
+	if (one_in(4))
+		give_back_ahead(n, c);
+	for (int i = 2 + below(ROWS); i > 0; i--)
+	{
+		px_locks_keep_ahead(world.nodes[n].locks, &lock);
+		flush(n);
+		lock.key = 1 + (uint64_t) below(ROWS);
+		lock.scope = PX_LOCK_ROW;
+	}
+}
+
+static void
 note_commit(const px_lock *lock, px_slot committed)
 {
 	for (int mode = 0; lock->scope == PX_LOCK_ROW && mode < MODES; mode++)
@@ -364,6 +395,7 @@ finish(px_node n, Client *c, px_slot committed)
 	for (int row = 0; row < ROWS; row++)
 		note_commit(&c->listed[row], committed);
 	release(n, c, 0, committed);
+	give_back_ahead(n, c);
 	memset(c, 0, sizeof(*c));
 }
 
@@ -431,10 +463,11 @@ request(px_node n, Client *c, uint64_t key, px_lock_scope scope, uint8_t modes)
 	else
 	{
 		px_lock_table *table = px_locks_table(world.nodes[n].locks);
+		const px_lock *added = px_lock_at(table, px_lock_next_of_owner(table, n, lock->owner, 0));
 
-		seen[SEEN_PRIVATE] +=
-			(px_lock_at(table, px_lock_next_of_owner(table, n, lock->owner, 0))->flags &
-			 PX_LOCK_PRIVATE) != 0;
+		if ((added->flags & PX_LOCK_PRIVATE) != 0)
+			seen[px_lock_keep_find(table, added, PX_LOCK_GRANTED) != 0 ? SEEN_PRIVATE
+																	   : SEEN_AHEAD_USED]++;
 	}
 }
 
@@ -450,6 +483,7 @@ request_row(px_node n, Client *c)
 	do
 		mode = (uint8_t) (1 << below(MODES));
 	while ((mode & c->modes) == 0);
+	keep_ahead(n, c);
 	request(n, c, (uint64_t) c->next_row, PX_LOCK_ROW, mode);
 	return true;
 }
@@ -465,12 +499,11 @@ begin(px_node n, Client *c)
 	c->flags = one_in(5) ? PX_LOCK_KEYED : 0;
 	c->modes =
 		unusual ? (uint8_t) (1 + below(PX_LOCK_ALL_MODES)) : usual[world.habit % sizeof(usual)];
-	if ((c->modes & ~world.modes) != 0)
-		c->modes = (c->modes & world.modes) | PX_LOCK_UNIQUE;
 	if (c->flags == 0 && one_in(unusual ? 5 : 20))
 		scope = unusual && one_in(4) ? PX_LOCK_TABLE : PX_LOCK_IMPLICIT;
 	if (scope == PX_LOCK_TABLE)
 		c->modes = PX_LOCK_UPDATE;
+	keep_ahead(n, c);
 	request(n, c, TABLE_KEY, scope, c->modes);
 	if (scope == PX_LOCK_INTENT && c->phase == WAITING && one_in(2))
 		(void) request_row(n, c);
@@ -594,6 +627,8 @@ await(px_node n, Client *c)
 		c->n_awaited = 0;
 		c->phase = c->n_held == 0 ? IDLE : REQUESTING;
 		c->next_row *= c->n_held > 0;
+		if (c->phase == IDLE)
+			give_back_ahead(n, c);
 		return;
 	}
 	if (state == PX_LOCK_WAITING &&
@@ -778,9 +813,9 @@ run(uint64_t seed)
 	world.harsh = one_in(2);
 	world.capacity = world.harsh && one_in(4) ? 8 : 256;
 	world.only = one_in(4) ? some_node() : 0;
-	world.modes = one_in(8) ? PX_LOCK_ALL_MODES & ~PX_LOCK_DRAWN : PX_LOCK_ALL_MODES;
 	world.habit = (unsigned) below(4);
 	world.rarity = one_in(2) ? 1 : 16;
+	world.ahead = seed % 3 == 0;
 	world.last = 1;
 	calm = 50 + below(one_in(2) ? 1000 : 5000);
 	window = px_window_init(window, px_window_bytes(WINDOW_KEYS), PX_WINDOW_SLOTS, WINDOW_KEYS);
