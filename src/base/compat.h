@@ -348,6 +348,13 @@ paxos_have_free_procs(int n)
 #define PaxosSetProcessed(estate, n) ((estate)->es_processed = (n))
 #endif
 
+/* Of a ModifyTableState: the columns that an UPDATE sets, for each of its result relations. */
+#if PG_VERSION_NUM >= 180000
+#define PaxosUpdatedColumns(state) ((state)->mt_updateColnosLists)
+#else
+#define PaxosUpdatedColumns(state) (((ModifyTable *) (state)->ps.plan)->updateColnosLists)
+#endif
+
 /* Columns that the planner, not the table, computes. */
 #if PG_VERSION_NUM >= 180000
 #define PaxosHasVirtualColumns(desc) \

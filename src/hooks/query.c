@@ -33,6 +33,7 @@
 #include "row_locks/access_method.h"
 #include "row_locks/locking_clause.h"
 #include "row_locks/queue.h"
+#include "row_locks/read_ahead.h"
 #include "tables/own_triggers.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
@@ -234,4 +235,6 @@ paxos_query_start(PaxosExecutorCall *e)
 	if (paxos_is_serializable() && (e->flags & EXEC_FLAG_EXPLAIN_ONLY) == 0 && !paxos_applying &&
 		!paxos_trying && !IsBinaryUpgrade && !paxos_in_own_script() && paxos_extension_here())
 		paxos_serializable_watch(query);
+	if (changes)
+		paxos_read_ahead_watch(query);
 }

@@ -40,7 +40,10 @@
 #include "base/stand_aside.h"
 #include "base/trial.h"
 #include "row_locks/access_method.h"
+#include "row_locks/child_key.h"
 #include "row_locks/lock_key.h"
+#include "row_locks/manager.h"
+#include "row_locks/read_ahead.h"
 #include "row_locks/transaction.h"
 #include "schedulers/cron.h"
 #include "session/row_priority.h"
@@ -126,7 +129,9 @@ want_values(PaxosRowLocks *wanted, PaxosLockKeys *keys, Relation rel, TupleTable
 			paxos_row_locks_add(wanted, old_key, PX_LOCK_UNIQUE);
 		if (new_key != 0)
 			paxos_row_locks_add(wanted, new_key,
-								before == NULL && paxos_lock_key_is_drawn(keys, i, rel, after)
+								before == NULL && (paxos_lock_key_is_drawn(keys, i, rel, after) ||
+												   (paxos_readers_ahead != NULL &&
+													paxos_read_ahead_has_drawn(new_key)))
 									? PX_LOCK_DRAWN
 									: PX_LOCK_UNIQUE);
 	}
@@ -138,6 +143,42 @@ typedef enum Operation
 	OPERATION_UPDATE,
 	OPERATION_DELETE
 } Operation;
+
+static inline void
+want_stored_row(PaxosRowLocks *wanted, PaxosLockKeys *keys, Relation rel, TupleTableSlot *row,
+				Operation operation, LockTupleMode mode, TupleTableSlot *after)
+{
+	if (operation == OPERATION_UPDATE &&
+		(paxos_lock_key_is_content(keys, row) || paxos_lock_keys_change(keys, row, after)))
+		mode = LockTupleExclusive;
+	want_row(wanted, keys, row, (uint8) (PX_LOCK_KEY_SHARE << mode));
+	if (operation != OPERATION_LOCK && mode == LockTupleExclusive)
+		want_values(wanted, keys, rel, row, after);
+}
+
+void
+paxos_row_locks_of_change(PaxosRowLocks *wanted, Relation rel, TupleTableSlot *before,
+						  TupleTableSlot *after)
+{
+	PaxosLockKeys *keys = paxos_lock_keys(rel);
+
+	if (before == NULL)
+		want_values(wanted, keys, rel, NULL, after);
+	else if (after == NULL)
+		want_stored_row(wanted, keys, rel, before, OPERATION_DELETE, LockTupleExclusive, NULL);
+	else
+		want_stored_row(wanted, keys, rel, before, OPERATION_UPDATE, LockTupleNoKeyExclusive,
+						after);
+}
+
+/* If this row costs a round trip, the statement's next rows can share it. */
+static inline bool
+acquire(PaxosRowLocks *wanted, Relation rel, LockWaitPolicy policy)
+{
+	if (paxos_readers_ahead != NULL && paxos_row_locks_need_message(wanted))
+		paxos_read_ahead_before_message(rel);
+	return paxos_row_locks_acquire(wanted, policy);
+}
 
 /*
  * Was the last row locked by its content?  If it turns out to have been updated, that lock must be released.  The row
@@ -165,19 +206,14 @@ lock_stored_row(Relation rel, ItemPointer tid, Operation operation, LockTupleMod
 	PG_TRY();
 	{
 		locked_content = paxos_lock_key_is_content(keys, row);
-		if (operation == OPERATION_UPDATE &&
-			(locked_content || paxos_lock_keys_change(keys, row, after)))
-			mode = LockTupleExclusive;
-		want_row(&wanted, keys, row, (uint8) (PX_LOCK_KEY_SHARE << mode));
-		if (operation != OPERATION_LOCK && mode == LockTupleExclusive)
-			want_values(&wanted, keys, rel, row, after);
+		want_stored_row(&wanted, keys, rel, row, operation, mode, after);
 	}
 	PG_FINALLY();
 	{
 		ExecClearTuple(row);
 	}
 	PG_END_TRY();
-	return paxos_row_locks_acquire(&wanted, policy);
+	return acquire(&wanted, rel, policy);
 }
 
 static void
@@ -190,7 +226,10 @@ lock_new_rows(Relation rel, TupleTableSlot **rows, int n)
 		return;
 	for (int i = 0; i < n; i++)
 		want_values(&wanted, keys, rel, NULL, rows[i]);
-	(void) paxos_row_locks_acquire(&wanted, LockWaitBlock);
+	if (n == 1 && wanted.n > 0 && !paxos_lock_manager_is_here() &&
+		paxos_has_new_parent(rel, rows[0]) && paxos_row_locks_request_unawaited(&wanted))
+		return;
+	(void) acquire(&wanted, rel, LockWaitBlock);
 }
 
 /* ---- the callbacks ---- */
@@ -286,7 +325,7 @@ await_value(IndexFetchTableData *fetch, ItemPointer tid)
 	key = paxos_lock_key_of_search(keys, search);
 	if (key != 0)
 		paxos_row_locks_add(&wanted, key, PX_LOCK_UNIQUE);
-	(void) paxos_row_locks_acquire(&wanted, LockWaitBlock);
+	(void) acquire(&wanted, fetch->rel, LockWaitBlock);
 	paxos_row_locks_release_since(mark);
 }
 

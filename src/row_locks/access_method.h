@@ -12,6 +12,8 @@
 
 #include "replicated/stored_form.h"
 
+struct PaxosRowLocks;
+
 /* Called after each change of a row.  'before' is NULL for an insert, and 'after' for a delete. */
 typedef void (*PaxosRowChangeHook)(Relation rel, ItemPointer before, TupleTableSlot *after);
 extern PaxosRowChangeHook paxos_row_change_hook;
@@ -43,6 +45,10 @@ extern void paxos_row_locks_require(Relation rel);
 
 /* The statement is about to change consensus tables. */
 extern void paxos_row_locks_note_statement(const PlannedStmt *stmt);
+
+/* Adds the locks that a change would acquire.  'before' is a stored row, or NULL for an insert; 'after' is NULL for a delete. */
+extern void paxos_row_locks_of_change(struct PaxosRowLocks *wanted, Relation rel,
+									  TupleTableSlot *before, TupleTableSlot *after);
 
 /* New consensus tables get no TOAST table (ddl/trial/scratch_storage.c). */
 extern bool paxos_without_toast;

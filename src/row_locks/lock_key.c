@@ -303,6 +303,33 @@ paxos_lock_key_is_exact(const PaxosLockKeys *keys, int index)
 	return !k->deferrable && k->info->ii_ExclusionOps == NULL;
 }
 
+static bool
+has_key_column(const IndexInfo *info, AttrNumber attnum)
+{
+	for (int i = 0; i < info->ii_NumIndexKeyAttrs; i++)
+	{
+		if (info->ii_IndexAttrNumbers[i] == attnum)
+			return true;
+	}
+	return false;
+}
+
+bool
+paxos_lock_keys_all_have(const PaxosLockKeys *keys, const AttrNumber *columns, int n)
+{
+	for (int index = 0; index < keys->n; index++)
+	{
+		for (int i = 0; i < n; i++)
+		{
+			if (!has_key_column(keys->indexes[index].info, columns[i]))
+				return false;
+		}
+		if (!paxos_lock_key_is_exact(keys, index))
+			return false;
+	}
+	return true;
+}
+
 bool (*paxos_number_is_drawn_hook)(Relation rel, AttrNumber attnum, int64 number) = NULL;
 
 static bool

@@ -48,6 +48,9 @@ extern bool paxos_lock_key_is_content(const PaxosLockKeys *keys, TupleTableSlot 
 /* Can no other row have the same key in that index, even for a time? */
 extern bool paxos_lock_key_is_exact(const PaxosLockKeys *keys, int index);
 
+/* Are all indexes exact, and is each of these columns a key column of each? */
+extern bool paxos_lock_keys_all_have(const PaxosLockKeys *keys, const AttrNumber *columns, int n);
+
 /* Does the key of a new row in that index contain a number that no other node draws from the column's sequence? */
 extern bool paxos_lock_key_is_drawn(const PaxosLockKeys *keys, int index, Relation rel,
 									TupleTableSlot *row);

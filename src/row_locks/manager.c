@@ -28,6 +28,9 @@
 
 PG_FUNCTION_INFO_V1(paxos_row_lock_manager);
 
+/* Added to a process ID, it gives the owner of the locks that the process does not wait for.  Not before release 1.4. */
+#define UNAWAITED (PX_LOCK_KEEPER / 2)
+
 typedef struct Shared
 {
 	px_node node; /* for which the core was set up; 0: it was not */
@@ -105,7 +108,8 @@ run_actions(px_locks *locks)
 	{
 		if (action.kind == PX_LOCK_WAKE)
 		{
-			wake((int) action.message.lock.owner);
+			if (action.message.lock.owner < UNAWAITED)
+				wake((int) action.message.lock.owner);
 			continue;
 		}
 		px_lock_message_put(&action.message, bytes);
@@ -152,8 +156,8 @@ ask_for_tick(void)
 
 /* ---- sessions ---- */
 
-px_lock_state
-paxos_lock_manager_request(const px_lock *locks, int n, uint64 *first_id, px_slot *slot)
+static inline px_lock_state
+request_as(uint32 owner, const px_lock *locks, int n, uint64 *first_id, px_slot *slot)
 {
 	px_locks *l = enter();
 	px_lock_state state = PX_LOCK_WAITING;
@@ -166,7 +170,7 @@ paxos_lock_manager_request(const px_lock *locks, int n, uint64 *first_id, px_slo
 		px_lock request = locks[i];
 		uint64 id;
 
-		request.owner = (uint32) MyProcPid;
+		request.owner = owner;
 		id = px_locks_request(l, &request);
 		if (id == 0)
 			state = PX_LOCK_FULL;
@@ -174,7 +178,7 @@ paxos_lock_manager_request(const px_lock *locks, int n, uint64 *first_id, px_slo
 			*first_id = Min(*first_id, id);
 	}
 	if (state != PX_LOCK_FULL)
-		state = px_locks_state(l, (uint32) MyProcPid, *first_id, slot);
+		state = px_locks_state(l, owner, *first_id, slot);
 	if (px_locks_manager(l) == 0)
 	{
 		paxos_fitness_publish(px_locks_roster(l));
@@ -182,6 +186,12 @@ paxos_lock_manager_request(const px_lock *locks, int n, uint64 *first_id, px_slo
 	}
 	leave(l);
 	return state;
+}
+
+px_lock_state
+paxos_lock_manager_request(const px_lock *locks, int n, uint64 *first_id, px_slot *slot)
+{
+	return request_as((uint32) MyProcPid, locks, n, first_id, slot);
 }
 
 px_lock_state
@@ -195,14 +205,89 @@ paxos_lock_manager_state(uint64 first_id, px_slot *slot)
 	return state;
 }
 
-void
-paxos_lock_manager_release(uint64 first_id, px_slot committed)
+static inline void
+release_as(uint32 owner, uint64 first_id, px_slot committed)
 {
 	px_locks *l = enter();
 
 	if (l == NULL)
 		return;
-	px_locks_release(l, (uint32) MyProcPid, first_id, committed);
+	px_locks_release(l, owner, first_id, committed);
+	leave(l);
+}
+
+void
+paxos_lock_manager_release(uint64 first_id, px_slot committed)
+{
+	release_as((uint32) MyProcPid, first_id, committed);
+}
+
+uint64
+paxos_lock_manager_request_unawaited(const px_lock *locks, int n)
+{
+	uint64 first_id;
+	px_slot slot;
+
+	if (request_as((uint32) MyProcPid + UNAWAITED, locks, n, &first_id, &slot) != PX_LOCK_FULL)
+		return first_id;
+	paxos_lock_manager_release_unawaited(first_id, 0);
+	return 0;
+}
+
+void
+paxos_lock_manager_release_unawaited(uint64 first_id, px_slot committed)
+{
+	release_as((uint32) MyProcPid + UNAWAITED, first_id, committed);
+}
+
+bool
+paxos_lock_manager_is_here(void)
+{
+	return shared->node != 0 && px_locks_manager(core()) == shared->node;
+}
+
+bool
+paxos_lock_manager_needs_message(const px_lock *locks, int n)
+{
+	bool needs = false;
+
+	LWLockAcquire(manager_lock, LW_SHARED);
+	for (int i = 0; i < n && !needs && shared->node != 0; i++)
+	{
+		px_lock request = locks[i];
+
+		request.owner = (uint32) MyProcPid;
+		needs = px_locks_needs_message(core(), &request);
+	}
+	LWLockRelease(manager_lock);
+	return needs;
+}
+
+void
+paxos_lock_manager_keep_ahead(const px_lock *locks, int n)
+{
+	px_locks *l = enter();
+
+	if (l == NULL)
+		return;
+	for (int i = 0; i < n; i++)
+	{
+		px_lock request = locks[i];
+
+		request.owner = (uint32) MyProcPid;
+		px_locks_keep_ahead(l, &request);
+	}
+	leave(l);
+}
+
+void
+paxos_lock_manager_give_back_ahead(void)
+{
+	px_locks *l = enter();
+
+	if (l == NULL)
+		return;
+	px_locks_give_back_ahead(l, (uint32) MyProcPid);
 	leave(l);
 }
 
@@ -334,7 +419,7 @@ add_wait(List *waits, px_lock_table *table, px_lock_ref waiter)
 
 	for (px_lock_ref ref = 0; (ref = px_lock_next_blocker(table, waiter, ref)) != 0;)
 		n += !px_lock_is_kept(px_lock_at(table, ref));
-	if (n == 0 || px_lock_is_kept(request))
+	if (n == 0 || request->owner >= UNAWAITED) /* or kept */
 		return waits;
 	wait = palloc(offsetof(PaxosRowWait, blockers) + sizeof(PaxosRowLocker) * n);
 	*wait =
@@ -346,7 +431,7 @@ add_wait(List *waits, px_lock_table *table, px_lock_ref waiter)
 		/* A kept lock is on its way back. */
 		if (!px_lock_is_kept(blocker))
 			wait->blockers[wait->n_blockers++] =
-				(PaxosRowLocker){blocker->node, (int) blocker->owner};
+				(PaxosRowLocker){blocker->node, (int) (blocker->owner % UNAWAITED)};
 	}
 	return lappend(waits, wait);
 }
@@ -357,7 +442,7 @@ paxos_row_lock_waits(void)
 	List *waits = NIL;
 
 	LWLockAcquire(manager_lock, LW_SHARED);
-	if (shared->node != 0 && px_locks_manager(core()) == shared->node)
+	if (paxos_lock_manager_is_here())
 	{
 		px_lock_table *table = px_locks_table(core());
 

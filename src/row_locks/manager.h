@@ -26,6 +26,18 @@ extern px_lock_state paxos_lock_manager_state(uint64 first_id, px_slot *slot);
 /* Releases this process's locks from that one on.  Never raises an error. */
 extern void paxos_lock_manager_release(uint64 first_id, px_slot committed);
 
+/* The same for locks that the process neither waits for nor confirms.  Returns the first id, or 0 if there is no room. */
+extern uint64 paxos_lock_manager_request_unawaited(const px_lock *locks, int n);
+extern void paxos_lock_manager_release_unawaited(uint64 first_id, px_slot committed);
+
+/* Does this node grant the locks?  The answer can be outdated. */
+extern bool paxos_lock_manager_is_here(void);
+
+/* As px_locks_needs_message(), px_locks_keep_ahead() and px_locks_give_back_ahead(), for this process. */
+extern bool paxos_lock_manager_needs_message(const px_lock *locks, int n);
+extern void paxos_lock_manager_keep_ahead(const px_lock *locks, int n);
+extern void paxos_lock_manager_give_back_ahead(void);
+
 /* The name of the key file in which a process lists the rows of its implicit locks. */
 extern PaxosKeyFileName paxos_lock_manager_list_of(int pid);
 

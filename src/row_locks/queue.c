@@ -45,6 +45,7 @@
 #include "base/secret_hash.h"
 #include "row_locks/locking_clause.h"
 #include "row_locks/queue.h"
+#include "row_locks/read_ahead.h"
 #include "session/hot_rows.h"
 #include "tables/row_key.h"
 #include "tables/table.h"
@@ -215,7 +216,8 @@ find_and_queue(PlanState *scan)
 	TupleTableSlot *result = w->find(scan);
 	TupleTableSlot *row = ((ScanState *) scan)->ss_ScanTupleSlot;
 
-	if (!TupIsNull(result) && w->n_locks < MOST_LOCKS)
+	/* A row that is read ahead must not be queued for before the earlier rows are locked. */
+	if (!TupIsNull(result) && w->n_locks < MOST_LOCKS && !paxos_reading_ahead)
 		stand_in_queue(w, row);
 	return result;
 }

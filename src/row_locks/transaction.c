@@ -15,7 +15,9 @@
  * Locks are released when the transaction has ended, with the slot that it has committed.  A rolled-back
  * subtransaction releases its own, except for rows that it has listed under an older implicit lock.
  *
- * State: a stack of the locks that are held, a hash table that finds them by key, and the list.
+ * *Unawaited* locks (row_locks/child_key.c) have another owner in the lock manager, so that no wait includes them.
+ *
+ * State: a stack of the locks that are held, a hash table that finds them by key, and the list; a stack of unawaited locks.
  */
 #include "postgres.h"
 
@@ -47,6 +49,7 @@
 #define RESERVED_IN_ALL 48
 #define CHECK_INTERVAL_MS 100
 #define BRIEF_LOCKS_AT_ONCE 256
+#define MOST_UNAWAITED 64
 
 typedef struct Held
 {
@@ -76,6 +79,17 @@ static const KeyModes *last_table = NULL; /* every row asks for its table's entr
 static PaxosKeyFile *listed = NULL;
 static int listed_from = 0;
 static bool list_has_released_rows = false; /* a later implicit lock has been rolled back */
+
+typedef struct Unawaited
+{
+	px_lock lock; /* its id is the first of the request that it was a part of */
+	SubTransactionId subid;
+} Unawaited;
+
+static Unawaited unawaited[MOST_UNAWAITED];
+static int n_unawaited = 0;
+
+static bool keeps_ahead = false;
 
 /* The request that is being waited for; an error leaves it to the abort. */
 static uint64 pending_id = 0;
@@ -125,12 +139,37 @@ forget_list(bool now)
 	listed = NULL;
 }
 
+static void
+release_unawaited(SubTransactionId since, px_slot committed)
+{
+	int before = n_unawaited;
+
+	while (n_unawaited > 0 && unawaited[n_unawaited - 1].subid >= since)
+		n_unawaited--;
+	if (n_unawaited < before)
+		paxos_lock_manager_release_unawaited(unawaited[n_unawaited].lock.id, committed);
+}
+
+void
+paxos_row_locks_give_back_ahead(void)
+{
+	if (keeps_ahead)
+		paxos_lock_manager_give_back_ahead();
+	keeps_ahead = false;
+}
+
 void
 paxos_row_locks_at_end(void)
 {
 	/* After an error its write set or keyed operation may have been applied nevertheless. */
-	if (n_held > 0 || pending_id != 0)
-		release_since(0, paxos_turn_last_slot());
+	if (n_held > 0 || pending_id != 0 || keeps_ahead || n_unawaited > 0)
+	{
+		px_slot committed = paxos_turn_last_slot();
+
+		release_unawaited(TopSubTransactionId, committed);
+		release_since(0, committed);
+		paxos_row_locks_give_back_ahead();
+	}
 	forget_list(false);
 }
 
@@ -141,6 +180,7 @@ paxos_row_locks_at_rollback(SubTransactionId ended)
 
 	while (mark > 0 && held[mark - 1].subid >= ended)
 		list_has_released_rows |= held[--mark].scope == PX_LOCK_IMPLICIT;
+	release_unawaited(ended, 0);
 	release_since(mark, 0);
 	forget_list(true);
 }
@@ -279,6 +319,7 @@ request_once(const PaxosRowLocks *wanted, const px_lock *locks, int n, bool may_
 
 	if (state != PX_LOCK_WAITING)
 		return state;
+	elog(DEBUG1, "waiting for the row lock manager");
 	shown = paxos_waits_begin(PAXOS_WAIT_ROW_LOCK, wanted->table_id);
 	paxos_deadlock_wait_begin();
 	PG_TRY();
@@ -507,6 +548,91 @@ paxos_row_locks_acquire(PaxosRowLocks *wanted, LockWaitPolicy policy)
 				 errmsg("could not obtain lock on row in relation \"%s\"", wanted->table_name)));
 	return state == PX_LOCK_GRANTED;
 }
+
+/* ---- saving round trips ---- */
+
+/* Completes the rows, and puts their intent lock before them. */
+static px_lock *
+with_intent(PaxosRowLocks *wanted, uint8 flags)
+{
+	px_lock *locks = wanted->locks;
+
+	locks[0] = (px_lock){.key = px_key_any(wanted->table_id), .scope = PX_LOCK_INTENT};
+	for (int i = 0; i <= wanted->n; i++)
+	{
+		locks[0].modes |= locks[i].modes;
+		locks[i].table = wanted->table_id;
+		locks[i].flags = flags;
+	}
+	return locks;
+}
+
+bool
+paxos_row_locks_need_message(PaxosRowLocks *wanted)
+{
+	px_lock *locks;
+	int first;
+
+	if (wanted->n == 0 || paxos_lock_manager_is_here())
+		return false;
+	locks = with_intent(wanted, n_held + wanted->n < RESERVED_FOR_ROWS ? PX_LOCK_RESERVED : 0);
+	first = missing(locks[0].key, PX_LOCK_INTENT, locks[0].modes) == 0;
+	return missing(locks[0].key, PX_LOCK_IMPLICIT, locks[0].modes) != 0 &&
+		   paxos_lock_manager_needs_message(locks + first, wanted->n + 1 - first);
+}
+
+void
+paxos_row_locks_keep_ahead(PaxosRowLocks *wanted)
+{
+	if (wanted->n == 0)
+		return;
+	keeps_ahead = true;
+	paxos_lock_manager_keep_ahead(with_intent(wanted, 0), wanted->n + 1);
+}
+
+static uint8
+unawaited_modes(uint64 key, px_lock_scope scope)
+{
+	uint8 modes = 0;
+
+	for (int i = 0; i < n_unawaited; i++)
+	{
+		if (unawaited[i].lock.key == key && unawaited[i].lock.scope == scope)
+			modes |= unawaited[i].lock.modes;
+	}
+	return modes;
+}
+
+uint8
+paxos_row_locks_modes(uint64 key, px_lock_scope scope)
+{
+	const KeyModes *entry = find(key);
+
+	return (entry != NULL ? entry->modes[scope] : 0) | unawaited_modes(key, scope);
+}
+
+bool
+paxos_row_locks_request_unawaited(PaxosRowLocks *wanted)
+{
+	px_lock *locks = with_intent(wanted, PX_LOCK_NOWAIT);
+	int first = (locks[0].modes & ~unawaited_modes(locks[0].key, PX_LOCK_INTENT)) == 0;
+	int n = wanted->n + 1 - first;
+	uint64 id;
+
+	if (n_unawaited + n > MOST_UNAWAITED ||
+		(id = paxos_lock_manager_request_unawaited(locks + first, n)) == 0)
+		return false;
+	for (int i = first; i <= wanted->n; i++)
+	{
+		locks[i].id = id;
+		unawaited[n_unawaited++] = (Unawaited){locks[i], GetCurrentSubTransactionId()};
+	}
+	pfree(locks);
+	wanted->n = wanted->room = 0;
+	return true;
+}
+
+/* ---- releasing early ---- */
 
 int
 paxos_row_locks_mark(void)

@@ -34,6 +34,24 @@ extern void paxos_row_locks_add(PaxosRowLocks *wanted, uint64 key, uint8 modes);
  */
 extern bool paxos_row_locks_acquire(PaxosRowLocks *wanted, LockWaitPolicy policy);
 
+/* Would that have to wait for the answer of another node, in a table in which the transaction has not escalated? */
+extern bool paxos_row_locks_need_message(PaxosRowLocks *wanted);
+
+/* Asks this node to keep them ahead, so that acquiring them later needs no message.  Nothing is locked yet. */
+extern void paxos_row_locks_keep_ahead(PaxosRowLocks *wanted);
+
+/* Gives back what is kept ahead.  The locks that have been acquired stay. */
+extern void paxos_row_locks_give_back_ahead(void);
+
+/*
+ * Requests them without waiting for the answer, because no other transaction can commit a change under them.  Returns
+ * false if they must be acquired instead; otherwise frees the list.
+ */
+extern bool paxos_row_locks_request_unawaited(PaxosRowLocks *wanted);
+
+/* The modes in which the transaction has a key, or has requested it so. */
+extern uint8 paxos_row_locks_modes(uint64 key, px_lock_scope scope);
+
 /* Releases the row locks that were acquired since the mark was taken.  They must not have been used. */
 extern int paxos_row_locks_mark(void);
 extern void paxos_row_locks_release_since(int mark);
