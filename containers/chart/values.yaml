@@ -12,7 +12,10 @@ replicas: 3
 database: app
 owner: app
 
-# Settings of PostgreSQL, as in {max_connections: 200}.
+# An upgrade fails if it would cost the majority, because a pod is not ready.  Its message names the number that forces it.
+forceRevision: 0
+
+# Settings of PostgreSQL, as in {max_connections: 200}.  "paxosctl config" cannot change these.
 settings: {}
 
 # Further environment variables, in the form of a container's "env".

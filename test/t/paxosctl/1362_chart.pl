@@ -1,4 +1,4 @@
-# The Helm chart, validated by a real API server on 127.0.0.1, and the Compose file.  No pod or container is started.
+# The Helm chart, validated by a real API server on 127.0.0.1, and the Compose file.  No container is started: the test says which pods are ready.
 # scripts/test gets the programs with scripts/fetch-kubernetes.
 use strict;
 use warnings;
@@ -107,7 +107,44 @@ is_deeply([ map { $_->{selector}{matchLabels} // $_->{selector} } map { get($_)-
 ok(get("service/$spec->{serviceName}")->{spec}{publishNotReadyAddresses} && !get('service/db')->{spec}{publishNotReadyAddresses},
 	'nodes find each other before they are ready, and clients find only ready ones');
 
-succeeds(run("$bin/helm", 'upgrade', @chart, '-f', "$dir/all.yaml", qw(--set storage.size=10Gi --set storage.className=)), 'helm upgrade');
+# ---- upgrades, with the real controller ----
+
+push @servers, start("$bin/kube-controller-manager", "--kubeconfig=$dir/kubeconfig", qw(--controllers=statefulset,serviceaccount --leader-elect=false --secure-port=0));
+sub pods { return { map { ($_->{metadata}{name} => $_) } @{ get('pods')->{items} } } }
+sub upgrade { my (@options) = @_; return run("$bin/helm", 'upgrade', @chart, @options) }
+sub image_of { my ($pod) = @_; return pods()->{$pod}{spec}{containers}[0]{image} // '' }
+sub await_image { my ($pod, $image) = @_; return PaxosCluster::poll("$pod with $image", sub { image_of($pod) eq $image }) }
+
+sub report
+{
+	my ($ready, @pods) = @_;
+	my $status = encode_json({ status => { phase => 'Running', conditions => [ { type => 'Ready', status => $ready, lastTransitionTime => '2020-01-01T00:00:00Z' } ] } });
+	run("$bin/kubectl", qw(patch pod -n shop --subresource=status --type=merge -p), $status, $_)->{code} == 0 or die "could not patch $_\n" for @pods;
+	return;
+}
+
+await_image("db-$_", 'paxos-ext:1') for 0 .. 2;
+succeeds(upgrade(), 'a release whose pods are all down can be upgraded');
+report('True', qw(db-1 db-2));
+my $refused = upgrade(qw(--set image=paxos-ext:2));
+like("$refused->{code} $refused->{err}", qr/^1 .*not ready: db-0\. .*--set forceRevision=3/s, 'but not one that would lose its majority');
+is(container()->{image}, 'paxos-ext:1', '... and nothing has changed');
+report('True', 'db-0');
+like(upgrade(qw(--set replicas=1))->{err}, qr/pod db-1 is still a member/, 'nor can members be scaled away');
+
+succeeds(upgrade(qw(--set image=paxos-ext:broken)), 'a healthy one is upgraded');
+await_image('db-2', 'paxos-ext:broken');
+succeeds(upgrade(qw(--set image=paxos-ext:2)), 'and repaired, although its last pod is not ready');
+for my $pod (qw(db-2 db-1 db-0))
+{
+	await_image($pod, 'paxos-ext:2');
+	is(image_of('db-0'), 'paxos-ext:1', "db-0 waits for $pod") if $pod ne 'db-0';
+	report('True', $pod) if $pod ne 'db-0';
+}
+succeeds(upgrade(qw(--set image=paxos-ext:2 --set forceRevision=5)), 'an upgrade can be forced');
+like(upgrade(qw(--reuse-values --set image=paxos-ext:2))->{err}, qr/forceRevision=6/, '... which holds only once');
+
+succeeds(upgrade('-f', "$dir/all.yaml", qw(--set forceRevision=6 --set storage.size=10Gi --set storage.className=)), 'helm upgrade');
 is(variable('PAXOS_PEERS'), peers(5), '... to five nodes');
 is("@{ container()->{args} }", 'postgres --jit=false --max_connections=200 --search_path="$$user", public --vacuum_freeze_min_age=1000000', '... with settings');
 
