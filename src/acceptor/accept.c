@@ -10,6 +10,8 @@
  */
 #include "postgres.h"
 
+#include <sys/statvfs.h>
+
 #include "access/htup_details.h"
 #include "catalog/pg_type.h"
 #include "executor/spi.h"
@@ -17,6 +19,7 @@
 #include "funcapi.h"
 #include "lib/stringinfo.h"
 #include "libpq/pqformat.h"
+#include "miscadmin.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
@@ -24,6 +27,7 @@
 #include "acceptor/accept_message.h"
 #include "acceptor/caller.h"
 #include "acceptor/direct_call.h"
+#include "acceptor/journal.h"
 #include "acceptor/lock.h"
 #include "acceptor/log.h"
 #include "acceptor/staleness.h"
@@ -42,16 +46,40 @@ PG_FUNCTION_INFO_V1(paxos_sql_accept_slots);
 /* A log that has been written for so long without an error is in order again. */
 #define LOG_MENDED_US UINT64CONST(10000000)
 
+/* Room for a full journal. */
+#define LEAST_FREE_BYTES (UINT64CONST(1024) * 1024)
+
+static bool
+failure_is_old(px_usec now)
+{
+	px_usec failed_at = pg_atomic_read_u64(&paxos_shared->log_failed_at_us);
+
+	return failed_at != 0 && now >= failed_at + LOG_MENDED_US;
+}
+
 /* Slots have been written.  One that fits between two that do not says little. */
 static void
 log_written(px_usec now)
 {
-	px_usec failed_at = pg_atomic_read_u64(&paxos_shared->log_failed_at_us);
-
-	if (failed_at == 0 || now < failed_at + LOG_MENDED_US)
+	if (!failure_is_old(now))
 		return;
 	pg_atomic_write_u64(&paxos_shared->log_failed_at_us, 0);
 	(void) paxos_alarm_clear(PAXOS_ALARM_LOG, 0);
+}
+
+/*
+ * In an idle cluster no write comes that would show it.  There it is enough that the log has all that is chosen, that the
+ * journal could be moved to the table, and that the disk has room again.
+ */
+static void
+heartbeat_taken(const px_accept *m, px_usec now)
+{
+	struct statvfs disk;
+
+	if (failure_is_old(now) && paxos_acceptor_look().chosen >= m->chosen &&
+		paxos_journal_idle_at() == 0 && statvfs(DatabasePath, &disk) == 0 &&
+		(disk.f_blocks == 0 || (uint64) disk.f_bavail * disk.f_frsize >= LEAST_FREE_BYTES))
+		log_written(now);
 }
 
 /* PostgreSQL has no SQLSTATE of its own for a quota, or for a file that may not grow. */
@@ -216,6 +244,8 @@ paxos_accept(px_accept *m, bool may_vote, bool may_journal, px_accepted *reply)
 		}
 		PG_END_TRY();
 	}
+	if (m->n_values == 0 && reply->refusal == PX_REFUSED_NOT)
+		heartbeat_taken(m, now);
 	paxos_vote_send(m, reply);
 	reply->watched = reply->refusal == PX_REFUSED_NOT && paxos_waits_watched();
 	reply->unused = !reply->watched && paxos_node_is_unused();
