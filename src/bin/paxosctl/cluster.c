@@ -81,7 +81,8 @@ complete_from_view(Member *member, const PGresult *view)
 		if (field_number(view, i, "node_id") != member->id)
 			continue;
 		member->address_text = field(view, i, "address");
-		if (member->self || !field_is_true(view, i, "reachable"))
+		member->is_silent = !member->self && !field_is_true(view, i, "reachable");
+		if (member->self || member->is_silent)
 			continue;
 		member->status = query(server.conn, format("SELECT * FROM %s", row),
 							   PARAMETERS(field(view, i, "member")));
@@ -140,11 +141,18 @@ load_cluster(bool ask_others)
 			member->error = missing;
 		else if (conn != NULL)
 			ask_member(member, conn);
-		complete_from_view(member, view);
+
+		/* The server may be able to log in where this process is not. */
+		if (ask_others && view == NULL && !member->self && member->connected &&
+			member->status == NULL)
+			view = read_cluster_view();
+		if (member->status == NULL || server.data_directory == NULL)
+			complete_from_view(member, view);
 
 		cluster.superseded |= has_alarm(member, "superseded");
 		cluster.voters += member->voter;
-		cluster.voters_up += member->voter && member_is_up(member);
+		cluster.voters_up += member->voter && can_vote(member);
+		cluster.voters_reliable += member->voter && why_no_vote(member) == NULL;
 
 		/* A member knows its own role best. */
 		if (member->status != NULL && equal(field(member->status, 0, "role"), "leader"))
@@ -239,26 +247,62 @@ has_alarm(const Member *member, const char *alarm)
 	return false;
 }
 
+bool
+can_vote(const Member *member)
+{
+	return member_is_up(member) && !has_alarm(member, "log not written");
+}
+
 const char *
 why_no_vote(const Member *member)
 {
 	if (!member_is_up(member))
 		return member_state(member);
-	if (has_alarm(member, "draining"))
-		return "draining";
-	return has_alarm(member, "log not written") ? "unable to write its log" : NULL;
+	if (!can_vote(member))
+		return "unable to write its log";
+	if (member->is_silent)
+		return "not answering";
+	return has_alarm(member, "draining") ? "draining" : NULL;
+}
+
+Cluster
+without_member(const Cluster *c, const Member *member)
+{
+	return (Cluster){.voters = c->voters - member->voter,
+					 .voters_up = c->voters_up - (member->voter && can_vote(member)),
+					 .voters_reliable =
+						 c->voters_reliable - (member->voter && why_no_vote(member) == NULL)};
+}
+
+const char *
+missing_votes(const Cluster *c, const Member *except)
+{
+	Buffer missing = {0};
+
+	for (const Member *m = c->members; m < c->members + c->n_members; m++)
+	{
+		if (m->voter && m != except && why_no_vote(m) != NULL)
+			append(&missing, "  Member \"%s\" is %s.", m->name, why_no_vote(m));
+	}
+	return contents(&missing);
+}
+
+int
+majority_of(const Cluster *c)
+{
+	return c->voters / 2 + 1;
 }
 
 int
 failures_tolerated(const Cluster *c)
 {
-	return c->voters_up - (c->voters / 2 + 1);
+	return c->voters_reliable > majority_of(c) ? c->voters_reliable - majority_of(c) : 0;
 }
 
 bool
 has_quorum(const Cluster *c)
 {
-	return failures_tolerated(c) >= 0;
+	return c->voters_up >= majority_of(c);
 }
 
 void
@@ -269,7 +313,8 @@ require_quorum(const Cluster *c)
 			 "the cluster has been superseded by a recovery");
 	if (!has_quorum(c))
 		fail(EXIT_NO_QUORUM,
-			 format("Only %d of %d voters can be reached.", c->voters_up, c->voters),
+			 format("Only %d of %d voters are up.%s", c->voters_up, c->voters,
+					missing_votes(c, NULL)),
 			 "Start the members that are down.  If they are lost for good, see \"A majority is "
 			 "lost\" in the manual.",
 			 "the cluster has no quorum");

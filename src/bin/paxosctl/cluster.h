@@ -27,6 +27,7 @@ typedef struct Member
 	const char *error; /* why it is unreachable; NULL if that is not known */
 	long long applied; /* -1 if unknown */
 
+	bool is_silent;  /* it has been asked for its state in vain */
 	PGconn *session; /* to the server at its address, even if that does not work as this member */
 
 	/* What the member says itself.  All are NULL if it could not be asked. */
@@ -40,7 +41,8 @@ typedef struct Cluster
 	Member members[MAX_MEMBERS];
 	int n_members;
 	int voters;
-	int voters_up;
+	int voters_up;        /* can_vote() */
+	int voters_reliable;  /* those of them for which why_no_vote() has no reason */
 	bool superseded;      /* by a recovery from the loss of a majority */
 	const Member *leader; /* NULL if there is none */
 	long long chosen;     /* the highest log index that any member knows to be chosen */
@@ -62,11 +64,21 @@ extern const char *member_state(const Member *member);
 extern bool member_is_up(const Member *member);
 extern bool has_alarm(const Member *member, const char *alarm);
 
-/* NULL if its vote can be counted on.  A member that is draining is about to stop. */
+/* Is it up, and not known to fail at writing its log? */
+extern bool can_vote(const Member *member);
+
+/* NULL if its vote can be counted on when another voter stops.  A member that is draining is about to stop itself. */
 extern const char *why_no_vote(const Member *member);
 
-/* How many more voters may fail.  Negative if a majority is down. */
+/* The cluster's numbers of voters if that member were removed. */
+extern Cluster without_member(const Cluster *cluster, const Member *member);
+
+/* A sentence for each voter but 'except' that has such a reason, each after two spaces. */
+extern const char *missing_votes(const Cluster *cluster, const Member *except);
+
+/* How many more voters may fail or stop. */
 extern int failures_tolerated(const Cluster *cluster);
+extern int majority_of(const Cluster *cluster);
 extern bool has_quorum(const Cluster *cluster);
 extern void require_quorum(const Cluster *cluster);
 

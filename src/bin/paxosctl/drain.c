@@ -3,7 +3,12 @@
  *	  paxosctl drain and paxosctl undrain.
  *
  * Both concern all clusters of the server, unless --dbname selects one.
+ *
+ * A node is drained in order to be stopped, so "drain" checks the majority as "restart" does (rolling_restart.c): before,
+ * and again when the others can see that this node is draining.
  */
+#include <stdlib.h>
+
 #include "drain.h"
 #include "commands.h"
 #include "options.h"
@@ -21,6 +26,29 @@
 
 static int open_transactions = 0;
 static bool handed_over = true;
+
+static const char **databases;
+static bool was_draining = false; /* in any of them */
+static bool must_undo = false;
+
+void
+check_majority_stays(const Cluster *cluster, Purpose purpose)
+{
+	const Member *self = own_member(cluster);
+	const char *missing = missing_votes(cluster, self);
+	int left;
+
+	if (options.force || self == NULL || !self->voter || !member_is_up(self))
+		return;
+	left = without_member(cluster, self).voters_reliable;
+	if (left < majority_of(cluster) && (missing[0] != '\0' || purpose == RESTART))
+		fail(EXIT_NO_QUORUM,
+			 format("Only %d of %d voters would be left.%s", left, cluster->voters, missing),
+			 missing[0] != '\0' ? "Bring the other members back first, or use --force."
+								: "Use --force, and accept the outage.",
+			 "the cluster of database \"%s\" would have no quorum %s", server.database,
+			 purpose == RESTART ? "during the restart" : "without this server");
+}
 
 static bool
 can_drain(PGconn *conn)
@@ -76,6 +104,18 @@ undrain_node(PGconn *conn)
 		   field_is_true(try_query(conn, "SELECT paxos.undrain()", NO_PARAMETERS), 0, "undrain");
 }
 
+void
+undrain_databases(const char **names)
+{
+	const char *ignored;
+
+	for (; *names != NULL; names++)
+	{
+		if (try_database(*names, &ignored))
+			(void) undrain_node(server.conn);
+	}
+}
+
 /* ---- the commands ---- */
 
 static void
@@ -94,6 +134,27 @@ drain_step(const void *database)
 }
 
 static void
+undo_draining(void)
+{
+	if (must_undo)
+		undrain_databases(databases);
+}
+
+static void
+check_all_majorities(void)
+{
+	for (const char **database = databases; !options.force && *database != NULL; database++)
+	{
+		const Cluster *cluster;
+
+		use_database(*database);
+		cluster = survey_cluster();
+		was_draining |= own_member(cluster) != NULL && has_alarm(own_member(cluster), "draining");
+		check_majority_stays(cluster, DRAIN);
+	}
+}
+
+static void
 undrain_step(const void *database)
 {
 	use_database(database);
@@ -103,8 +164,8 @@ undrain_step(const void *database)
 static void
 plan_for_each_cluster(StepFunction step, const char *description)
 {
-	for (const char **database = open_cluster_databases(options.database); *database != NULL;
-		 database++)
+	databases = open_cluster_databases(options.database);
+	for (const char **database = databases; *database != NULL; database++)
 	{
 		use_database(*database);
 		if (!can_drain(server.conn))
@@ -119,7 +180,12 @@ void
 command_drain(void)
 {
 	plan_for_each_cluster(drain_step, "disconnect the clients, and hand over the roles,");
+	check_all_majorities();
 	plan_run();
+	must_undo = !was_draining;
+	(void) atexit(undo_draining);
+	check_all_majorities();
+	must_undo = false;
 	result_add("open_transactions", format("%d", open_transactions));
 	result_add("handed_over", json_bool(handed_over));
 	note("This server turns clients away until it is restarted, or you run \"paxosctl undrain\".");

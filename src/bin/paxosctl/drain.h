@@ -5,7 +5,7 @@
 #ifndef PAXOSCTL_DRAIN_H
 #define PAXOSCTL_DRAIN_H
 
-#include "database.h"
+#include "cluster.h"
 
 typedef struct Drained
 {
@@ -13,6 +13,15 @@ typedef struct Drained
 	int open_transactions;
 	bool handed_over;
 } Drained;
+
+typedef enum Purpose
+{
+	DRAIN, /* also passes in a cluster of one or two whose voters all work */
+	RESTART
+} Purpose;
+
+/* Exits if the cluster would lose its majority when this server stops, unless --force is given. */
+extern void check_majority_stays(const Cluster *cluster, Purpose purpose);
 
 /*
  * Drains the node of the connection's database, and waits so long for open transactions.  The hand-over can take a few
@@ -22,5 +31,8 @@ extern Drained drain_node(PGconn *conn, long seconds);
 
 /* Returns whether the node was draining.  Never exits. */
 extern bool undrain_node(PGconn *conn);
+
+/* The same in each of these databases of the server.  The list ends with NULL. */
+extern void undrain_databases(const char **names);
 
 #endif /* PAXOSCTL_DRAIN_H */

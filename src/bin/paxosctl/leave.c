@@ -53,25 +53,18 @@ has_copy(const Cluster *cluster, const Member *self)
 static const char *
 why_not_removable(const Cluster *cluster, const Member *self)
 {
-	Cluster rest = {.voters = cluster->voters - self->voter};
-	Buffer missing = {0};
+	Cluster rest = without_member(cluster, self);
+	const char *missing = missing_votes(cluster, self);
 
-	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
-	{
-		if (!m->voter || m->self)
-			continue;
-		if (options.force ? member_is_up(m) : why_no_vote(m) == NULL)
-			rest.voters_up++;
-		else
-			append(&missing, "  Member \"%s\" is %s.", m->name, why_no_vote(m));
-	}
+	if (!options.force)
+		rest.voters_up = rest.voters_reliable;
 	if (!member_is_up(self))
 		return format("It is %s.", member_state(self));
 	if (!has_copy(cluster, self))
-		return format("No other voter has all of its data.%s", contents(&missing));
+		return format("No other voter has all of its data.%s", missing);
 	if (!has_quorum(cluster) || !has_quorum(&rest))
 		return format("Only %d of the other %d voters would be left.%s", rest.voters_up,
-					  rest.voters, contents(&missing));
+					  rest.voters, missing);
 	return NULL;
 }
 

@@ -40,8 +40,7 @@ command_remove(void)
 	member = find_member(cluster, options.argument);
 	require_quorum(cluster);
 
-	after = (Cluster){.voters = cluster->voters - member->voter,
-					  .voters_up = cluster->voters_up - (member->voter && member_is_up(member))};
+	after = without_member(cluster, member);
 	if (after.voters == 0)
 		fail(EXIT_ERROR, NULL, "To dissolve the cluster, see \"Uninstall\" in the manual.",
 			 "member \"%s\" is the only voter", member->name);
@@ -53,8 +52,7 @@ command_remove(void)
 			 "the cluster would have no quorum without member \"%s\"", member->name);
 
 	plan_add(remove_step, member, "remove member \"%s\", leaving %d voter%s, of which %d may fail",
-			 member->name, after.voters, plural(after.voters),
-			 has_quorum(&after) ? failures_tolerated(&after) : 0);
+			 member->name, after.voters, plural(after.voters), failures_tolerated(&after));
 	plan_run();
 	result_add("removed", quote_json(member->name));
 	note("Member \"%s\" has been removed.", member->name);

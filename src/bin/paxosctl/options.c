@@ -126,7 +126,7 @@ static const Option option_table[] = {
 	{"expires", "DURATION", "invite replace", "the token's lifetime (default: 1h)",
 	 .duration = &options.expires},
 	{"no-vote", NULL, "invite", "invite a non-voting member", .flag = &options.no_vote},
-	{"force", NULL, "remove restart leave", "even if a majority of the other voters is down",
+	{"force", NULL, "remove restart drain leave", "even if a majority of the other voters is down",
 	 .flag = &options.force},
 	{"init-command", "PROGRAM", "run", "initializes an empty volume (default: initdb)",
 	 .text = &options.init_command},

@@ -41,9 +41,12 @@ static void
 check_majority_is_lost(const Cluster *cluster)
 {
 	const char *proof = NULL;
+	int reached = 0; /* a voter whose disk is full is not lost */
 
-	if (has_quorum(cluster) && cluster->n_members > 1)
-		proof = format("%d of %d voters can be reached.", cluster->voters_up, cluster->voters);
+	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
+		reached += m->voter && member_is_up(m);
+	if (reached >= majority_of(cluster) && cluster->n_members > 1)
+		proof = format("%d of %d voters can be reached.", reached, cluster->voters);
 	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
 	{
 		if (proof == NULL && successor_can_write(m))

@@ -26,43 +26,10 @@ static const char **databases;
 static bool has_drained = false;
 
 static void
-check_majority_stays(const Cluster *cluster)
-{
-	const Member *self = own_member(cluster);
-	Cluster rest = {.voters = cluster->voters};
-	Buffer missing = {0};
-
-	if (options.force || self == NULL || !self->voter || !member_is_up(self))
-		return;
-	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
-	{
-		if (!m->voter || m->self)
-			continue;
-		if (why_no_vote(m) == NULL)
-			rest.voters_up++;
-		else
-			append(&missing, "  Member \"%s\" is %s.", m->name, why_no_vote(m));
-	}
-	if (!has_quorum(&rest))
-		fail(EXIT_NO_QUORUM,
-			 format("Only %d of %d voters would be left.%s", rest.voters_up, rest.voters,
-					contents(&missing)),
-			 missing.length > 0 ? "Bring the other members back first, or use --force."
-								: "Use --force, and accept the outage.",
-			 "the cluster of database \"%s\" would have no quorum during the restart",
-			 server.database);
-}
-
-static void
 undo_draining(void)
 {
-	const char *ignored;
-
-	for (const char **database = databases; has_drained && *database != NULL; database++)
-	{
-		if (try_database(*database, &ignored))
-			(void) undrain_node(server.conn);
-	}
+	if (has_drained)
+		undrain_databases(databases);
 }
 
 /* Otherwise the shutdown has to write everything, and the cluster lacks a member for longer. */
@@ -83,7 +50,7 @@ drain_step(const void *database)
 	(void) drain_node(server.conn, options.drain_timeout);
 	hold_interrupts(NULL);
 	if (!is_interrupted())
-		check_majority_stays(survey_cluster());
+		check_majority_stays(survey_cluster(), RESTART);
 	if (is_interrupted())
 	{
 		undo_draining();
@@ -169,7 +136,7 @@ command_restart(void)
 	for (const char **database = databases; *database != NULL; database++)
 	{
 		use_database(*database);
-		check_majority_stays(survey_cluster());
+		check_majority_stays(survey_cluster(), RESTART);
 		plan_add(drain_step, *database,
 				 "drain the node of database \"%s\", and give open transactions %ld seconds",
 				 *database, options.drain_timeout);

@@ -13,6 +13,7 @@
 #include "options.h"
 #include "report.h"
 #include "server.h"
+#include "table.h"
 
 #define WATCH_SECONDS 2
 
@@ -92,28 +93,15 @@ add_json(const Cluster *cluster)
 	result_add("members", format("[%s]", contents(&members)));
 }
 
-/* Counts the characters of UTF-8. */
-static int
-width_of(const char *text)
-{
-	int width = 0;
-
-	for (const char *c = text; *c != '\0'; c++)
-		width += (*c & 0xc0) != 0x80;
-	return width;
-}
-
 static void
-print_table(const Cluster *cluster)
+print_members(const Cluster *cluster)
 {
-	const char *cells[MAX_MEMBERS + 1][N_COLUMNS];
-	int widths[N_COLUMNS] = {0};
+	Table table = {N_COLUMNS};
 
 	for (int column = 0; column < N_COLUMNS; column++)
-		cells[0][column] = headings[column];
-	for (int i = 0; i < cluster->n_members; i++)
+		add_cell(&table, headings[column]);
+	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
 	{
-		const Member *m = &cluster->members[i];
 		const char *row[N_COLUMNS] = {format("%d", m->id),
 									  m->name,
 									  m->address_text,
@@ -125,24 +113,9 @@ print_table(const Cluster *cluster)
 									  alarm_list(m, false)};
 
 		for (int column = 0; column < N_COLUMNS; column++)
-			cells[i + 1][column] = one_line(or_else(row[column], "-"));
+			add_cell(&table, row[column]);
 	}
-
-	for (int row = 0; row <= cluster->n_members; row++)
-	{
-		for (int column = 0; column < N_COLUMNS; column++)
-		{
-			if (width_of(cells[row][column]) > widths[column])
-				widths[column] = width_of(cells[row][column]);
-		}
-	}
-	for (int row = 0; row <= cluster->n_members; row++)
-	{
-		for (int column = 0; column < N_COLUMNS - 1; column++)
-			printf("%s%*s", cells[row][column], widths[column] - width_of(cells[row][column]) + 2,
-				   "");
-		printf("%s\n", cells[row][N_COLUMNS - 1]);
-	}
+	print_table(&table);
 }
 
 static void
@@ -162,6 +135,12 @@ print_summary(const Cluster *cluster, ExitCode health)
 		printf("The cluster tolerates no further failure.\n");
 	else
 		printf("The cluster tolerates %d more failure%s.\n", tolerated, plural(tolerated));
+	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
+	{
+		if (m->voter && member_is_up(m) && why_no_vote(m) != NULL)
+			printf("Member \"%s\" does not count, because it is %s.\n", one_line(m->name),
+				   why_no_vote(m));
+	}
 	if (own_member(cluster) == NULL)
 		printf("This server is not a member, so the list may be out of date.\n");
 	if (health != EXIT_OK)
@@ -175,7 +154,7 @@ health_of(const Cluster *cluster)
 		return EXIT_NO_QUORUM;
 	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
 	{
-		if (!member_is_up(m) || PQntuples(m->alarms) > 0)
+		if (why_no_vote(m) != NULL || PQntuples(m->alarms) > 0)
 			return EXIT_DEGRADED;
 	}
 	return own_member(cluster) != NULL ? EXIT_OK : EXIT_DEGRADED;
@@ -196,7 +175,7 @@ show_status(void)
 	{
 		if (options.watch)
 			fputs(isatty(STDOUT_FILENO) ? "\033[H\033[2J" : "\n", stdout);
-		print_table(cluster);
+		print_members(cluster);
 		print_summary(cluster, health);
 	}
 	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)

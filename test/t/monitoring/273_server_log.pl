@@ -6,6 +6,7 @@
 use strict;
 use warnings;
 use PaxosCluster;
+use PaxosCtl;
 use Test::More;
 
 my $c = PaxosCluster->new(nodes => 3, conf => "max_wal_size = 64MB\n");
@@ -70,11 +71,11 @@ seconds(5);
 @said = lines($n, qr/^paxos (proposer|learner) LOG/);
 cmp_ok(scalar(@said), '<=', 8, 'the workers complain in ' . @said . ' lines') or diag join "\n", @said;
 cmp_ok(scalar(@said), '>=', 1, '... one at least');
+ctl_fails($writer, ['status'], 4, qr/2 of 3 voters up.*no further failure.*unable to write its log/s, 'paxosctl does not count its vote');
+ctl_fails($writer, [$_], 5, qr/would have no quorum.*unable to write its log/s, "so $_ refuses on another node") for qw(drain restart);
 limit('unlimited');
-PaxosCluster::poll('it goes on by itself', sub {
-	$writer->sql("UPDATE t SET v = v || 'z' WHERE id = 1");
-	return $n->sql("SELECT can_write AND NOT EXISTS (SELECT FROM paxos.alarms) FROM paxos_health()") eq 't';
-});
+$n->poll_sql('SELECT can_write AND NOT EXISTS (SELECT FROM paxos.alarms) FROM paxos_health()');
+pass('it becomes ready again, although nobody writes');
 is($c->same_everywhere('SELECT count(*) FROM t', 'with the same rows'), $wrote + 1, 'all of them');
 
 done_testing;

@@ -37,8 +37,21 @@ is($n2->sql('SELECT sum(delta) = ALL (ARRAY[(SELECT balance FROM branches), (SEL
 my $pid = $n1->postmaster_pid;
 ctl_ok($n2, ['drain'], 'another member is drained');
 ctl_fails($n1, ['restart'], 5, qr/would have no quorum.*"node2" is draining.*--force/s, 'it counts as down');
+ctl_fails($n1, ['status'], 4, qr/no further failure.*"node2" does not count, because it is draining/s, 'also for status');
+ctl_fails($n1, ['drain'], 5, qr/would have no quorum.*"node2" is draining.*--force/s, 'and for drain');
 follow_doctor($n1, qr/draining/, 'doctor undoes the draining');
+
+my $draining = q{SELECT count(*) FROM paxos.alarms WHERE alarm = 'draining'};
+my $slow = $n1->session;
+$slow->query('BEGIN');
+my $drain = start_program($n1, [qw(paxosctl drain --drain-timeout 1h)]);
+$n1->poll_sql($draining, 1);
 $n3->stop;
+$slow->close;
+is(finish_program($drain)->{code} . $n1->sql($draining), '50', 'a drain is undone if a member fails meanwhile');
+ctl_fails($n1, ['drain'], 5, qr/would have no quorum.*"node3" is unreachable/s, 'and refused while it is down');
+ctl_ok($n1, [qw(drain --force)], 'unless it is forced');
+ctl_ok($n1, ['undrain'], 'undrain');
 ctl_fails($n1, ['restart'], 5, qr/would have no quorum.*"node3" is unreachable/s, 'a member is down');
 is($n1->postmaster_pid . $n1->sql('SELECT can_read FROM paxos_health(NULL)'), "${pid}t", 'the server is neither restarted nor drained');
 ctl_ok($n1, [qw(restart --force)], '--force restarts it');
