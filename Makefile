@@ -116,7 +116,7 @@ ifeq ($(wildcard $(PGXS)),)
 $(error PostgreSQL's server headers are missing; run scripts/install-deps build (as root, or with sudo))
 endif
 include $(PGXS)
-SHLIB_LINK += $(filter -lssl,$(LIBS))
+SHLIB_LINK += $(filter -lssl -lcrypto,$(LIBS))
 
 # A directory of their own: names such as "errors.md" are anybody's.
 docmoduledir := paxos_ext

@@ -4,7 +4,7 @@ groups:
   - name: paxos_ext
     rules:
       - alert: PaxosAlarm
-        expr: paxos_alarm_raised{alarm!~"member unreachable|member unfit|no failure tolerated|login failed|draining"} > 0
+        expr: paxos_alarm_raised{alarm!~"member unreachable|member unfit|no failure tolerated|login failed|draining|certificate expires|setting not adopted"} > 0
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} has the alarm "{{ $labels.alarm }}"'
@@ -37,6 +37,18 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot log in to a member"
           description: "last_error in paxos.members on that node shows the cause, such as a wrong password or an expired certificate."
+      - alert: PaxosCertificateExpires
+        expr: paxos_alarm_raised{alarm="certificate expires"} > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A certificate of {{ $labels.instance }} expires within 30 days, or has expired"
+          description: "Run paxosctl renew there, or replace the file that paxos.alarms names. After that date, the node cannot return from a restart."
+      - alert: PaxosSettingNotAdopted
+        expr: paxos_alarm_raised{alarm="setting not adopted"} > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} rejects a setting of the cluster"
+          description: "paxosctl config show says which one, and why."
       - alert: PaxosNoWrites
         expr: max by (job) (paxos_can_write) == 0
         for: 10s

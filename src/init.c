@@ -22,6 +22,7 @@
 #include "base/hold_off.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "config/watch.h"
 #include "convert/snapshot_log.h"
 #include "ddl/bindings/explicit_operators.h"
 #include "deadlocks/session.h"
@@ -158,6 +159,7 @@ shmem_request(void)
 		RequestAddinShmemSpace(paxos_history_shmem_size());
 		RequestAddinShmemSpace(paxos_jobs_shmem_size());
 		RequestAddinShmemSpace(paxos_mailbox_shmem_size());
+		RequestAddinShmemSpace(paxos_config_shmem_size());
 		RequestAddinShmemSpace(paxos_decoding_shmem_size());
 		RequestAddinShmemSpace(paxos_fitness_shmem_size());
 		RequestAddinShmemSpace(paxos_drain_state_shmem_size());
@@ -195,6 +197,7 @@ attach(void)
 	paxos_history_shmem_init();
 	paxos_jobs_shmem_init();
 	paxos_mailbox_shmem_init();
+	paxos_config_shmem_init();
 	paxos_decoding_shmem_init();
 	paxos_fitness_shmem_init();
 	paxos_drain_state_shmem_init();

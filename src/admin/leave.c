@@ -307,7 +307,10 @@ clear_tables(Purpose purpose)
 	paxos_own_table_clear(PAXOS_PROGRESS_TABLE);
 	paxos_database_clear();
 	if (purpose != REJOIN)
+	{
 		paxos_replicated_roles_clear();
+		paxos_own_table_clear("setting");
+	}
 	run("DELETE FROM paxos.request", SPI_OK_DELETE);
 	run("DELETE FROM paxos.window", SPI_OK_DELETE);
 	run("TRUNCATE paxos.set_part", SPI_OK_UTILITY);

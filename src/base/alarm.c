@@ -132,6 +132,12 @@ static const struct
 	[PAXOS_ALARM_HELD_UP] =
 		{"held up",
 		 "End the process or transaction that holds the locks.  To end a command, call paxos_fail_command(), or paxos_resync() if another member has applied it."},
+	[PAXOS_ALARM_CERTIFICATE] =
+		{"certificate expires",
+		 "Run \"paxosctl renew\" on this server, or replace the file and reload the configuration.  Without a valid certificate, the node cannot return after a restart."},
+	[PAXOS_ALARM_SETTING] =
+		{"setting not adopted",
+		 "\"paxosctl config show\" gives the reason.  Remove it and reload the configuration, or set another value."},
 	[PAXOS_ALARM_DRAINING] = {"draining", "Restart the server, or call paxos_undrain()."},
 };
 

@@ -31,9 +31,9 @@
 #include "tables/table.h"
 
 /* paxos.node has the cluster id, which is the key of digests (admin/cluster_key.c). */
-static const char *const protected_tables[] = {"change",       "log_entry",    "node",
-											   "notification", "replicated",   "request",
-											   "set_part",     "verification", "window"};
+static const char *const protected_tables[] = {
+	"change",  "log_entry", "node",    "notification", "replicated",
+	"request", "set_part",  "setting", "verification", "window"};
 
 static Oid protected_oids[2 * lengthof(protected_tables)];
 static int n_protected = 0;

@@ -50,6 +50,7 @@ static const struct
 	{"member_memory", "Use paxos_leave_cluster(), paxos_rejoin() or paxos_trust_node()."},
 	{"journal_file", "Use paxos_leave_cluster(), paxos_rejoin() or paxos_trust_node()."},
 	{"becoming", "Use ALTER TABLE ... SET ACCESS METHOD."},
+	{"setting", "Use \"paxosctl config\"."},
 	{"zone_files", "Use CALL paxos_rebuild_text()."},
 };
 

@@ -7,6 +7,7 @@
 #include "postgres.h"
 
 #include "acceptor/vote.h"
+#include "config/watch.h"
 #include "ddl/origin/propagate.h"
 #include "deadlocks/wait_exchange.h"
 #include "logical/decoding.h"
@@ -27,4 +28,5 @@ const PaxosMailHandler paxos_mail_handlers[PAXOS_MAIL_KINDS] = {
 	[PAXOS_MAIL_PARALLEL_APPLY] = {paxos_jobs_receive},
 	[PAXOS_MAIL_VERSIONS] = {paxos_member_versions_receive},
 	[PAXOS_MAIL_DECODING] = {paxos_decoding_receive},
+	[PAXOS_MAIL_SETTINGS] = {paxos_config_receive},
 };

@@ -18,7 +18,7 @@
  *
  * The notifier also watches for sessions that block internal tables (session/unblock.c), and renews leases while
  * the learner or the keeper is busy (leases/renew_ahead.c).  It therefore waits for any lock only briefly, and then
- * begins again.
+ * begins again.  And it looks at the server's settings and certificates (config/watch.c).
  *
  * State: none but the table's.  A crash of the server empties that, and ends all who listen.
  */
@@ -49,6 +49,7 @@
 #include "base/compat.h"
 #include "base/shmem.h"
 #include "base/worker.h"
+#include "config/watch.h"
 #include "leases/renew_ahead.h"
 #include "notify/notifier.h"
 #include "session/unblock.h"
@@ -349,6 +350,7 @@ paxos_notifier_main(Datum arg)
 
 		paxos_worker_heed();
 		paxos_renew_ahead();
+		paxos_config_watch();
 		if (woken || blocked || (in_trouble && paxos_now_us() >= retry_at))
 		{
 			bool was_in_trouble = in_trouble;

@@ -35,6 +35,26 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: c, instance: db1}
             exp_annotations: {summary: "db1 takes no writes", description: "SELECT why FROM paxos_health() says there why."}
+  - name: alarms that can wait until the morning
+    interval: 10s
+    input_series:
+      - {series: 'paxos_alarm_raised{job="c", instance="db1", alarm="certificate expires"}', values: '_x6 1x6'}
+      - {series: 'paxos_alarm_raised{job="c", instance="db2", alarm="setting not adopted"}', values: '_x6 1x6'}
+    alert_rule_test:
+      - {eval_time: 50s, alertname: PaxosCertificateExpires, exp_alerts: []}
+      - {eval_time: 80s, alertname: PaxosAlarm, exp_alerts: []}
+      - eval_time: 80s
+        alertname: PaxosCertificateExpires
+        exp_alerts:
+          - exp_labels: {severity: warning, job: c, instance: db1, alarm: certificate expires}
+            exp_annotations:
+              summary: "A certificate of db1 expires within 30 days, or has expired"
+              description: "Run paxosctl renew there, or replace the file that paxos.alarms names. After that date, the node cannot return from a restart."
+      - eval_time: 80s
+        alertname: PaxosSettingNotAdopted
+        exp_alerts:
+          - exp_labels: {severity: warning, job: c, instance: db2, alarm: setting not adopted}
+            exp_annotations: {summary: "db2 rejects a setting of the cluster", description: "paxosctl config show says which one, and why."}
   - name: a member that nobody reaches, and one that a single node does not reach
     interval: 10s
     input_series:

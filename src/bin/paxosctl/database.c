@@ -23,6 +23,10 @@
 	"-c idle_in_transaction_session_timeout=0 -c synchronous_commit=local "                   \
 	"-c debug_print_plan=off -c paxos.connection_lock= -c paxos.fence= -c paxos.statement_timeout=30s"
 
+/* The owner of the database could keep a session from starting with these. */
+#define CLIENT_OPTIONS \
+	"-c role=none -c local_preload_libraries= -c paxos.connection_lock= -c paxos.fence="
+
 /* The login fails without the extension, as in net/login.c.  Schema paxos could then be another role's. */
 #define REQUIRE_EXTENSION " -c default_table_access_method=paxos"
 
@@ -64,6 +68,27 @@ try_connect(const char *conninfo, const char **error)
 	}
 	PQsetNoticeReceiver(conn, show_notice, NULL);
 	return conn;
+}
+
+PGconn *
+connect_like_client(PGconn *conn)
+{
+	PQconninfoOption *given = PQconninfo(conn);
+	Buffer conninfo = {0};
+
+	for (const PQconninfoOption *o = given; o != NULL && o->keyword != NULL; o++)
+	{
+		if (o->val != NULL && o->val[0] != '\0')
+			append(&conninfo, "%s=%s ", o->keyword, quote_conninfo(o->val));
+	}
+	PQconninfoFree(given);
+	unsetenv("PGDATESTYLE");
+	unsetenv("PGTZ");
+	conn = PQconnectdb(format("%soptions='" CLIENT_OPTIONS "'", contents(&conninfo)));
+	if (PQstatus(conn) == CONNECTION_OK)
+		return conn;
+	PQfinish(conn);
+	return NULL;
 }
 
 const char *

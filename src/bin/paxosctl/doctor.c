@@ -13,6 +13,8 @@
 #include "certificate.h"
 #include "cluster.h"
 #include "commands.h"
+#include "config/compare.h"
+#include "config/values.h"
 #include "files.h"
 #include "fixes.h"
 #include "handshake.h"
@@ -24,11 +26,6 @@
 #define EXPIRY_WARNING_DAYS 30
 #define MAX_CLOCK_SKEW_SECONDS 5
 #define MAX_LAG 10000
-
-/* The settings that docs/settings.md marks "same on all nodes", unless sessions can set them. */
-#define SHARED_SETTINGS                                 \
-	"{paxos.election_timeout,paxos.heartbeat_interval," \
-	"paxos.request_retention}"
 
 /* ---- one member ---- */
 
@@ -51,7 +48,7 @@ check_reachable(const Cluster *cluster, const Member *member)
 }
 
 static void
-check_alarms(const Cluster *cluster, const Member *member)
+check_alarms(const Cluster *cluster, const Member *member, bool has_reported_expiry)
 {
 	for (int i = 0; i < PQntuples(member->alarms); i++)
 	{
@@ -60,6 +57,8 @@ check_alarms(const Cluster *cluster, const Member *member)
 
 		/* Every member raises these two.  check_reachable() and check_quorum() report them once. */
 		if (equal(alarm, "member unreachable") || equal(alarm, "no failure tolerated"))
+			continue;
+		if (equal(alarm, "certificate expires") && has_reported_expiry)
 			continue;
 		problem(member, "alarm", "has the alarm \"%s\"%s%s", alarm, detail != NULL ? ": " : "",
 				detail != NULL ? detail : "");
@@ -122,13 +121,12 @@ check_settings(const Cluster *cluster, const Member *member)
 {
 	int needed = 4 * (3 * (cluster->n_members - 1) + 1); /* see docs/operations.md */
 	time_t before = time(NULL);
-	PGresult *row = try_query(
-		member->conn,
-		"SELECT current_setting('max_connections') AS max_connections, "
-		"extract(epoch FROM clock_timestamp())::bigint AS clock, "
-		"(SELECT string_agg(name, ', ') FROM pg_settings WHERE pending_restart) AS pending",
-		NO_PARAMETERS);
+	PGresult *row = try_query(member->conn,
+							  "SELECT current_setting('max_connections') AS max_connections, "
+							  "extract(epoch FROM clock_timestamp())::bigint AS clock",
+							  NO_PARAMETERS);
 	long long clock = field_number(row, 0, "clock");
+	const char *pending = pending_settings(member->conn, NULL);
 
 	if (!succeeded(row))
 		return;
@@ -137,13 +135,11 @@ check_settings(const Cluster *cluster, const Member *member)
 		problem(member, "max_connections",
 				"has max_connections = %s, too few for the connections between nodes",
 				field(row, 0, "max_connections"));
-		suggest(FIX, NULL, sql_on(member, "ALTER SYSTEM SET max_connections = %d", needed));
-		suggest(FIX, "then", control(member, "restart"));
+		suggest_setting(member, "max_connections", format("%d", needed));
 	}
-	if (field(row, 0, "pending") != NULL)
+	if (pending != NULL)
 	{
-		problem(member, "restart", "has changed settings that need a restart: %s",
-				field(row, 0, "pending"));
+		problem(member, "restart", "has changed settings that need a restart: %s", pending);
 		suggest(FIX, NULL, control(member, "restart"));
 	}
 	if (clock < before - MAX_CLOCK_SKEW_SECONDS || clock > time(NULL) + MAX_CLOCK_SKEW_SECONDS)
@@ -155,7 +151,7 @@ check_settings(const Cluster *cluster, const Member *member)
 }
 
 static void
-check_version(const Member *member)
+check_version(const Cluster *cluster, const Member *member)
 {
 	const char *installed = field(member->status, 0, "extension_version");
 	const char *available = field(member->status, 0, "available_version");
@@ -164,20 +160,24 @@ check_version(const Member *member)
 		return;
 	problem(member, "version", "has version %s of the extension, but %s is installed", installed,
 			available);
-	suggest_update(member);
+	suggest_update(cluster, member);
 }
 
-/* Looks at what the server presents, so it also works when an expired certificate prevents logins. */
-static void
+/*
+ * Looks at what the server presents, so it also works when an expired certificate prevents logins.  Returns whether it has
+ * found a problem.
+ */
+static bool
 check_certificates(const Member *member)
 {
 	const char *numeric = conninfo_value(member->conninfo, "hostaddr");
 	Address address = {numeric != NULL ? numeric : member->address.host, member->address.port};
 	Handshake handshake;
+	bool found = false;
 
 	if (address.host == NULL || address.host[0] == '/' ||
 		!starts_with(conninfo_value(member->conninfo, "sslmode"), "verify"))
-		return;
+		return false;
 	handshake = shake_hands(address);
 	for (int i = 0; i < sk_X509_num(handshake.chain); i++)
 	{
@@ -188,12 +188,10 @@ check_certificates(const Member *member)
 		problem(member, "certificate", "has a certificate%s that %s on %s",
 				i > 0 ? " of an authority" : "", days_left(certificate) < 0 ? "expired" : "expires",
 				expiry_date(certificate));
-		if (i == 0 && is_managed(member))
-			suggest(FIX, NULL, (ShellCommand){member, "paxosctl renew"});
-		else
-			suggest(FIX, "after you have replaced the certificate's file",
-					sql_on(member, "SELECT pg_reload_conf()"));
+		suggest_for_certificate(member, i > 0);
+		found = true;
 	}
+	return found;
 }
 
 /* ---- members compared ---- */
@@ -213,7 +211,7 @@ older_of(const Member *a, const Member *b, const char *column, bool major_only)
 }
 
 static void
-compare_versions(const Member *self, const Member *other)
+compare_versions(const Cluster *cluster, const Member *self, const Member *other)
 {
 	const Member *older = older_of(self, other, "extension_version", false);
 
@@ -226,7 +224,7 @@ compare_versions(const Member *self, const Member *other)
 				field(self->status, 0, "extension_version"));
 		if (older_of(older, newer, "available_version", false) == older)
 			suggest_installation(older, field(newer->status, 0, "extension_version"));
-		suggest_update(older);
+		suggest_update(cluster, older);
 	}
 
 	older = older_of(self, other, "server_version", true);
@@ -235,30 +233,7 @@ compare_versions(const Member *self, const Member *other)
 		problem(other, "version", "runs PostgreSQL %s, but %s runs %s",
 				field(other->status, 0, "server_version"), self->name,
 				field(self->status, 0, "server_version"));
-		suggest(FIX, "to begin the steps under \"Major release of PostgreSQL\" in the manual",
-				(ShellCommand){older == self ? other : self,
-							   format("paxosctl remove %s", quote_shell(older->name))});
-	}
-}
-
-static void
-compare_settings(const Member *self, const Member *other)
-{
-	const char *sql = "SELECT name, current_setting(name) AS value FROM pg_settings "
-					  "WHERE name = ANY ('" SHARED_SETTINGS "') ORDER BY name";
-	PGresult *ours = try_query(self->conn, sql, NO_PARAMETERS);
-	PGresult *theirs = try_query(other->conn, sql, NO_PARAMETERS);
-
-	for (int i = 0; i < PQntuples(ours); i++)
-	{
-		const char *name = field(ours, i, "name");
-		const char *value = field(ours, i, "value");
-
-		if (!equal(name, field(theirs, i, "name")) || equal(value, field(theirs, i, "value")))
-			continue;
-		problem(other, "setting", "has %s = %s, but %s has %s", name, field(theirs, i, "value"),
-				self->name, value);
-		suggest(FIX, NULL, set_on(other, name, value));
+		suggest_major_upgrade(older);
 	}
 }
 
@@ -318,7 +293,7 @@ check_quorum(const Cluster *cluster)
 	{
 		problem(NULL, "tolerance", "tolerates no further failure: %d of %d voter%s up",
 				cluster->voters_up, cluster->voters, plural(cluster->voters));
-		if (cluster->voters_up < cluster->voters)
+		if (cluster->voters_reliable < cluster->voters)
 			suggest_for_missing_voters(cluster);
 		else if (self != NULL && is_managed(self))
 			suggest(FIX, "to add a server", (ShellCommand){self, "paxosctl invite"});
@@ -394,24 +369,22 @@ command_doctor(void)
 	check_quorum(cluster);
 	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
 	{
-		if (m->conninfo != NULL)
-			check_certificates(m);
+		bool expires = m->conninfo != NULL && check_certificates(m);
+
 		if (m->conn == NULL)
 		{
 			check_reachable(cluster, m);
 			continue;
 		}
-		check_alarms(cluster, m);
+		check_alarms(cluster, m, expires);
 		check_progress(cluster, m);
 		check_links(cluster, m);
 		check_settings(cluster, m);
-		check_version(m);
+		check_version(cluster, m);
 		if (self != NULL && self->conn != NULL && !m->self)
-		{
-			compare_versions(self, m);
-			compare_settings(self, m);
-		}
+			compare_versions(cluster, self, m);
 	}
+	compare_settings(cluster);
 	check_roles(cluster);
 
 	n_problems = finish_problems();

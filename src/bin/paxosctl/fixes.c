@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/values.h"
 #include "files.h"
 #include "fixes.h"
 #include "local_tables.h"
@@ -75,16 +76,6 @@ sql_on(const Member *member, const char *fmt, ...)
 	return (ShellCommand){member, psql_command(port, PQdb(session_of(member)), statement)};
 }
 
-/* ALTER SYSTEM takes a value in double quotes too, and those need no escaping in the shell. */
-ShellCommand
-set_on(const Member *member, const char *name, const char *value)
-{
-	ShellCommand command = sql_on(member, "ALTER SYSTEM SET %s = %s", name, quote_name(value));
-
-	command.text = format("%s -c 'SELECT pg_reload_conf()'", command.text);
-	return command;
-}
-
 /* This server's directory is no guess for another one's, because both may be on one machine. */
 static const char *
 data_directory_word(const Member *member)
@@ -102,19 +93,119 @@ config_file_of(const Member *member)
 	return path != NULL ? path : server_setting("config_file");
 }
 
-ShellCommand
-control(const Member *member, const char *action)
+static bool
+in_container(const Member *member)
+{
+	return ask(member, "SELECT current_setting($1, true) AS value", PARAMETERS(PEERS_SETTING)) !=
+		   NULL;
+}
+
+/* Kubernetes sets this variable in every pod. */
+static bool
+in_kubernetes(void)
+{
+	return getenv("KUBERNETES_SERVICE_HOST") != NULL;
+}
+
+/* Members are named after their services or pods.  The drain refuses if the restart would cost the majority. */
+static ShellCommand
+control_container(const Member *member, const char *action)
+{
+	const char *name = quote_shell(member->name);
+	const char *text = format("docker compose %s %s", action, name);
+
+	if (in_kubernetes())
+		text = format("kubectl %s pod %s", equal(action, "start") ? "describe" : "delete", name);
+	if (equal(action, "restart") && member->conn != NULL)
+		text = format(in_kubernetes() ? "kubectl exec %s -- paxosctl drain && %s"
+									  : "docker compose exec %s paxosctl drain && %s",
+					  name, text);
+	return (ShellCommand){member, text, .outside = true};
+}
+
+/* After a change of the container's image or arguments. */
+static ShellCommand
+redeploy(const Member *member)
+{
+	return (ShellCommand){
+		member,
+		in_kubernetes() ? "helm upgrade \"$RELEASE\" \"$CHART\" --values \"$VALUES\""
+						: format("docker compose up --build --wait %s", quote_shell(member->name)),
+		.outside = true};
+}
+
+/* It keeps the majority, and therefore always refuses with fewer than three voters. */
+static bool
+can_restart_gently(const Member *member)
+{
+	return member->conn != NULL && member_is_up(member) &&
+		   equal(ask(member, "SELECT count(*) > 2 AS value FROM paxos.members WHERE voter",
+					 NO_PARAMETERS),
+				 "t");
+}
+
+static ShellCommand
+control_server(const Member *member, const char *action, bool update)
 {
 	const char *debian = debian_command(config_file_of(member), action);
 	const char *unit = server.data_directory != NULL ? systemd_unit() : NULL;
+	const char *systemd =
+		unit != NULL ? format("systemctl %s %s", action, quote_shell(unit)) : NULL;
 	const char *directory = data_directory_word(member);
+	bool is_outdated = !equal(field(member->status, 0, "extension_version"),
+							  field(member->status, 0, "available_version"));
 
-	if (debian != NULL)
-		return (ShellCommand){member, debian, true};
-	if (unit != NULL)
-		return (ShellCommand){member, format("systemctl %s %s", action, quote_shell(unit)), true};
+	if (equal(action, "restart") && can_restart_gently(member))
+	{
+		ShellCommand command =
+			paxosctl_on(member, format("restart%s%s", is_outdated && !update ? " --no-update" : "",
+									   debian == NULL && systemd != NULL
+										   ? format(" --restart-command %s", quote_shell(systemd))
+										   : ""));
+
+		command.as_root = debian != NULL || systemd != NULL;
+		return command;
+	}
+	if (debian != NULL || systemd != NULL)
+		return (ShellCommand){member, debian != NULL ? debian : systemd, true};
 	return (ShellCommand){member,
 						  format("pg_ctl %s -D %s -l %s/server.log", action, directory, directory)};
+}
+
+ShellCommand
+control(const Member *member, const char *action)
+{
+	return in_container(member) ? control_container(member, action)
+								: control_server(member, action, false);
+}
+
+/* ALTER SYSTEM takes a value in double quotes too, and those need no escaping in the shell. */
+static ShellCommand
+set_on(const Member *member, const char *name, const char *value)
+{
+	const char *word = equal(name, "search_path") || is_number(value) ? value : quote_name(value);
+	ShellCommand command =
+		sql_on(member, "ALTER SYSTEM SET %s = %s", name, value[0] != '\0' ? word : "$$$$");
+
+	command.text = format("%s -c 'SELECT pg_reload_conf()'", command.text);
+	return command;
+}
+
+void
+suggest_setting(const Member *member, const char *name, const char *value)
+{
+	if (equal(value_on(member, name).source, "command line"))
+		suggest(FIX,
+				format("after you have set %s to \"%s\" in the server's arguments", name, value),
+				in_container(member) ? redeploy(member) : control(member, "restart"));
+	else
+	{
+		suggest(FIX, NULL, set_on(member, name, value));
+		if (equal(ask(member, "SELECT context AS value FROM pg_settings WHERE name = $1",
+					  PARAMETERS(name)),
+				  "postmaster"))
+			suggest(FIX, "then", control(member, "restart"));
+	}
 }
 
 static bool
@@ -237,6 +328,16 @@ suggest_for_unreachable(const Cluster *cluster, const Member *member)
 		if (has_quorum(cluster))
 			suggest_replacement(cluster, member, "if it is lost");
 	}
+}
+
+void
+suggest_for_certificate(const Member *member, bool of_authority)
+{
+	if (!of_authority && is_managed(member))
+		suggest(FIX, NULL, (ShellCommand){member, "paxosctl renew"});
+	else
+		suggest(FIX, "after you have replaced the certificate's file",
+				sql_on(member, "SELECT pg_reload_conf()"));
 }
 
 /* ---- alarms ---- */
@@ -406,6 +507,11 @@ suggest_for_alarm(const Cluster *cluster, const Member *member, int row)
 		suggest(FIX, "to keep its changes without a limit",
 				set_on(member, "paxos.change_hold_size", "0"));
 	}
+	else if (equal(alarm, "certificate expires"))
+		suggest_for_certificate(member,
+								starts_with(field(member->alarms, row, "detail"), "the authority"));
+	else if (equal(alarm, "setting not adopted"))
+		suggest(CHECK, "to see why", paxosctl_on(member, "config show"));
 	else if (equal(alarm, "log not written"))
 		suggest_disk_check(member);
 	else if (equal(alarm, "corrupt value"))
@@ -434,7 +540,7 @@ suggest_for_missing_voters(const Cluster *cluster)
 {
 	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
 	{
-		if (!m->voter || member_is_up(m))
+		if (!m->voter || why_no_vote(m) == NULL)
 			continue;
 		if (m->conn == NULL && m->status != NULL)
 			suggest(CHECK, "to see its problems", (ShellCommand){m, "paxosctl doctor", true});
@@ -480,7 +586,10 @@ suggest_installation(const Member *member, const char *version)
 {
 	long major = strtol(field(member->status, 0, "server_version"), NULL, 10);
 
-	if (debian_command(config_file_of(member), "restart") != NULL)
+	if (in_container(member))
+		suggest(FIX, format("after you have given it an image with paxos_ext %s", version),
+				redeploy(member));
+	else if (debian_command(config_file_of(member), "restart") != NULL)
 		suggest(FIX, "in the directory with the package",
 				(ShellCommand){member,
 							   format("apt-get install ./postgresql-%ld-paxos-ext_%s*.deb", major,
@@ -491,9 +600,43 @@ suggest_installation(const Member *member, const char *version)
 				(ShellCommand){member, "make install", true});
 }
 
+/* A container updates its extension by itself, when all members have the new image. */
 void
-suggest_update(const Member *member)
+suggest_update(const Cluster *cluster, const Member *member)
 {
-	suggest(FIX, "unless it has been restarted since the installation", control(member, "restart"));
-	suggest(FIX, "then", sql_on(member, "ALTER EXTENSION paxos_ext UPDATE"));
+	if (!in_container(member))
+	{
+		if (can_restart_gently(member))
+		{
+			suggest(FIX, NULL, control_server(member, "restart", true));
+			return;
+		}
+		suggest(FIX, "unless it has been restarted since the installation",
+				control(member, "restart"));
+		suggest(FIX, "then", sql_on(member, "ALTER EXTENSION paxos_ext UPDATE"));
+		return;
+	}
+	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
+	{
+		const char *available = field(m->status, 0, "available_version");
+
+		if (available != NULL &&
+			strverscmp(available, field(member->status, 0, "available_version")) < 0)
+			suggest_installation(m, field(member->status, 0, "available_version"));
+	}
+	suggest(CHECK, "to see the update, which follows when all members have the new image",
+			(ShellCommand){member, "paxosctl status --watch"});
+}
+
+void
+suggest_major_upgrade(const Member *member)
+{
+	if (in_container(member))
+		suggest(
+			FIX,
+			"while all other members are up, after you have given it the new image and an empty volume",
+			redeploy(member));
+	else
+		suggest(FIX, "to begin the steps under \"Major release of PostgreSQL\" in the manual",
+				paxosctl_on(member, "leave"));
 }

@@ -13,6 +13,7 @@
 
 #include "cluster.h"
 #include "commands.h"
+#include "config/config.h"
 #include "files.h"
 #include "join.h"
 #include "local_tables.h"
@@ -396,4 +397,5 @@ command_join(void)
 	plan_run();
 	remove_file(CLAIM_FILE);
 	report_membership();
+	adopt_shared_settings();
 }

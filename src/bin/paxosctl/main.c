@@ -3,7 +3,7 @@
  *	  paxosctl: sets up and administers a cluster.
  *
  * The program is a client of the extension's SQL functions.  Only "run" (container/run.c) stays running.
- * It changes files only on the server where it is run.  A command that changes something first looks at the server,
+ * It changes files only on the server where it is run; those of other members, "config" leaves to their nodes.  A command that changes something first looks at the server,
  * then builds a plan of the steps that are still missing (plan.c), and then carries it out.  That is
  * why an interrupted command can be repeated, and why --dry-run is exact.
  *

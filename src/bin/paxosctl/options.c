@@ -2,6 +2,7 @@
  * options.c
  *	  The command line: the tables of commands and options, their parser, and --help.
  */
+#include <ctype.h>
 #include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -46,6 +47,11 @@ static const Command commands[] = {
 	 "  paxosctl status --json\n"},
 	{"doctor", command_doctor, NULL, "list the problems of all members, and their fixes",
 	 "  paxosctl doctor\n"},
+	{"config", command_config, "[ACTION...]", "set, reset or show a setting on all members",
+	 "  paxosctl config set work_mem 64MB\n"
+	 "  paxosctl config set search_path '\"$user\", app'     # as in postgresql.conf\n"
+	 "  paxosctl config reset work_mem\n"
+	 "  paxosctl config show          # all that were set, or the one that you name\n"},
 	{"restart", command_restart, NULL, "drain this server, restart it, and wait until it is back",
 	 "  paxosctl restart\n"
 	 "  paxosctl restart --restart-command 'systemctl restart postgresql-15'\n"},
@@ -111,6 +117,7 @@ static const Option option_table[] = {
 	{"schema", "SCHEMA", "init", "the schema for the functions (default: public)",
 	 .text = &options.schema},
 	{"token-file", "FILE", "join", "read the token from this file", .text = &options.token_file},
+	{"value-file", "FILE", "config", "read the value from this file", .text = &options.value_file},
 	{"witness", NULL, "join", "vote, but store no tables", .flag = &options.witness},
 	{"no-roles", NULL, "join", "do not copy the cluster's roles", .flag = &options.no_roles},
 	{"timeout", "DURATION", "join restart rejoin recover",
@@ -132,7 +139,7 @@ static const Option option_table[] = {
 	 .text = &options.init_command},
 	{"watch", NULL, "status", "repeat every two seconds", .flag = &options.watch, .letter = 'w'},
 	{"dry-run", NULL,
-	 "init invite join restart drain undrain replace remove leave rejoin recover transfer renew",
+	 "init invite join config restart drain undrain replace remove leave rejoin recover transfer renew",
 	 "show the changes, but do not make them", .flag = &options.dry_run, .letter = 'n'},
 	{"pgdata", "DIRECTORY", NULL, "the server's data directory", .text = &options.pgdata,
 	 .letter = 'D'},
@@ -287,6 +294,20 @@ hide_tokens(int argc, char **argv)
 	}
 }
 
+/* getopt would take the value in "config set NAME -1" for an option.  The command removes the space again. */
+static void
+protect_negative_values(int argc, char **argv)
+{
+	bool is_after_set = false;
+
+	for (int i = 1; i < argc && !equal(argv[i], "--"); i++)
+	{
+		if (is_after_set && argv[i][0] == '-' && isdigit((unsigned char) argv[i][1]))
+			argv[i] = format(" %s", argv[i]);
+		is_after_set |= equal(argv[i], "set");
+	}
+}
+
 /* Anywhere but as the argument of "join", a token would end up in a message or a statement. */
 static void
 reject_misplaced_token(int argc, char **argv, const char *command)
@@ -308,6 +329,7 @@ parse_command_line(int argc, char **argv)
 	const char *name;
 
 	hide_tokens(argc, argv);
+	protect_negative_values(argc, argv);
 	parse_options(argc, argv, given);
 	name = optind < argc ? argv[optind++] : NULL;
 	options.argument = optind < argc ? argv[optind++] : NULL;
@@ -341,6 +363,8 @@ parse_command_line(int argc, char **argv)
 	}
 	if (command->function == command_run)
 		options.server_arguments = argv + optind - (options.argument != NULL);
+	else if (command->function == command_config)
+		options.operands = argv + optind;
 	else if (optind < argc || (options.argument != NULL && command->argument == NULL))
 		usage_error(command, "too many arguments");
 	if (options.argument == NULL && command->argument != NULL && command->argument[0] != '[')

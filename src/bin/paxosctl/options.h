@@ -12,6 +12,7 @@ typedef struct Options
 {
 	const char *argument;    /* a member, or the token */
 	char **server_arguments; /* of "run"; the last is NULL */
+	char **operands;         /* of "config", after its action; the last is NULL */
 
 	const char *pgdata;
 	const char *cluster;
@@ -27,6 +28,7 @@ typedef struct Options
 	const char *schema;
 	const char *restart_command;
 	const char *token_file;
+	const char *value_file;
 	long drain_timeout;
 	long expires;
 	long timeout;

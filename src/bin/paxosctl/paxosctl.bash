@@ -12,9 +12,10 @@ _paxosctl() {
 
 	case $COMP_CWORD:$previous:$current in
 		1:*) words=$("$program" --help | sed -n '/^Commands:/,/^$/s/^  \([a-z]*\).*/\1/p; /^Commands:/a --help --version') ;;
-		*:-D:* | *:--pgdata:* | *:--token-file:*) ;;	# file names, by "-o default"
+		*:-D:* | *:--pgdata:* | *:--token-file:* | *:--value-file:*) ;;	# file names, by "-o default"
 		*:--cluster:*) words=$(pg_lsclusters --no-header 2>/dev/null | awk '{ print $1 "/" $2 }') ;;
 		*:*:-*) words=$("$program" "$command" --help | sed -n '/^Options:/,/^$/s/^ *\(-., \)\{0,1\}\(--[a-z-]*\).*/\2/p') ;;
+		2:config:*) words="set reset show" ;;
 		*:remove:* | *:replace:* | *:transfer:*)
 			# compgen expands its word list, so only plain names are offered.
 			words=$("$program" status --json 2>/dev/null | grep -o '"name": "[A-Za-z0-9_.-]*"' | cut -d '"' -f 4)

@@ -61,8 +61,8 @@ suggest(CommandKind kind, const char *when, ShellCommand command)
 		return;
 	if (when != NULL)
 		append(&line, "%s, ", when);
-	append(&line, "on %s%s, run: %s", name != NULL ? name : "this server",
-		   command.as_root ? ", as root" : "", command.text);
+	append(&line, "%s %s%s, run: %s", command.outside ? "outside the container of" : "on",
+		   name != NULL ? name : "this server", command.as_root ? ", as root" : "", command.text);
 	printf("  %s: %s\n", label, one_line(line.data));
 }
 

@@ -12,6 +12,7 @@ typedef struct ShellCommand
 	const Member *member; /* on whose machine to run it; NULL for this one */
 	const char *text;     /* for the shell */
 	bool as_root;         /* otherwise as the user that runs the server */
+	bool outside;         /* of the member's container */
 } ShellCommand;
 
 typedef enum CommandKind

@@ -37,7 +37,7 @@ $manual->run('CREATE ROLE exporter');
 is($db3->sql_after_barrier(q{SELECT pg_has_role('exporter', 'pg_monitor', 'USAGE')}), 't', 'the role is on the other nodes');
 
 # ---- routine ----
-$manual->run($_) for 'paxosctl renew', 'paxos_truncate_log', 'paxosctl transfer';
+$manual->run($_) for 'paxosctl renew', 'paxos_truncate_log', 'paxosctl config', 'paxosctl transfer';
 is($db3->sql('SELECT role FROM paxos.status'), 'leader', 'db3 leads');
 $manual->run($_) for 'paxosctl restart', 'paxosctl drain';
 is_member($db3, 'restarted');

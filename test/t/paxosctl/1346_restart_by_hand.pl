@@ -30,6 +30,9 @@ is(in_each($n1, 'SELECT leader FROM paxos.status'), '2 2', 'the other data node 
 ctl_ok($n1, ['undrain'], 'undrain');
 is(in_each($n1, $draining), '0 0', 'concerns all of them');
 
+ctl_ok($n1, [qw(config set --dbname stock paxos.lag_timeout 7s)], 'a setting is shared');
+is(in_each($witness, 'SHOW paxos.lag_timeout'), '7s 7s', 'with the witness, too');
+
 for my $n ($witness, $n2)
 {
 	unlike(ctl_ok($n, ['restart'], "node $n->{number} is restarted")->{err}, qr/warning/, 'without a warning');

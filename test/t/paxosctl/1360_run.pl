@@ -30,7 +30,7 @@ my ($n1, $n2, $n3) = @nodes;
 for my $i (0 .. 2)
 {
 	spew("$nodes[$i]{dir}/$_", $saved[$i]->($text{$_})) for keys %text;
-	$nodes[$i]{arguments} = [qw(-c work_mem=5MB)];
+	$nodes[$i]{arguments} = [qw(-c work_mem=5MB --statement-timeout=1h)];
 }
 spew("$n3->{dir}/POSTGRES_DB_FILE", "app \r\n");
 
@@ -140,6 +140,12 @@ refused($n1, 'another container is using data directory');
 is(sql($n2, q{INSERT INTO item (name) VALUES ('second')}, 'DROP ROLE intern'), '', 'the nodes form a cluster, with certificates for the service');
 is(sql($n3, 'TABLE item ORDER BY id'), "1|seed\n2|second", '... which has the initial data once');
 is(sql($n3, 'SHOW work_mem'), '5MB', 'the server has got its arguments');
+sub ctl { my ($n, @arguments) = @_; return finish_program(launch($n, [ 'paxosctl', @arguments, qw(-U shop) ])) }
+like(ctl($n1, qw(config set), $_, 9000)->{err}, qr/is set on the server's command line/, "... so paxosctl config refuses $_") for qw(work_mem statement_timeout);
+like(ctl($n1, qw(config set max_connections 90))->{err}, qr/restart the container/, 'it can set others');
+my $advice = ctl($n1, 'doctor')->{out};
+like($advice, qr/need a restart: max_connections\n  fix: outside the container .* paxosctl drain && (?:docker compose|kubectl) /, "doctor's advice fits a container");
+unlike($advice, qr/pg_ctl|listen_addresses|shared_preload/, '... and it does not take the arguments for changes');
 like(finish_program(launch($n2, [ qw(openssl x509 -noout -subject -in), "$n2->{dir}/data/paxosctl/ca.crt" ]))->{out}, qr/paxos_ext authority 7a429c6c15a5$/,
 	'the secret gives the key that it gives in every release');
 my $cluster = sql($n3, 'SELECT cluster_id FROM paxos.status');

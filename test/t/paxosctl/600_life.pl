@@ -63,6 +63,9 @@ is(psql($n4, $db, "SELECT count(*) FROM seat; SELECT string_agg(name, ' ' ORDER 
 my $started = $n2->postmaster_pid;
 ctl_ok($n2, [qw(renew --valid-for 2d)], 'renew');
 ctl_fails($n4, ['doctor'], 4, qr/node2: has a certificate that expires on .*on node2, run: paxosctl renew/s, 'doctor on another member sees that it expires soon');
+my $alarm = q{SELECT detail FROM paxos.alarms WHERE alarm = 'certificate expires'};
+like(PaxosCluster::poll('the alarm', sub { psql($n2, $db, $alarm) }), qr{^the certificate in "paxosctl/node.pem" expires at}, 'the node raises an alarm');
+is(psql($n4, $db, $alarm), '', 'and the others do not');
 my $old_key = slurp($n2->datadir . '/paxosctl/node.pem') =~ s/.*(-----BEGIN PRIVATE)/$1/sr;
 ctl_ok($n2, ['renew'], 'renew again');
 ok(index(slurp($n2->datadir . '/paxosctl/node.pem'), $old_key) < 0 && $n2->postmaster_pid == $started, 'the key is new, without a restart');

@@ -12,7 +12,7 @@ sub decide { my ($what, @names) = @_; $decision{$_} = $what for @names; return; 
 
 # No EXECUTE but for superusers.
 decide closed => qw(
-  lock_invitation undrain paxos_drain paxos_undrain recover_as
+  lock_invitation undrain paxos_drain paxos_undrain recover_as share_setting
   barrier create_cluster fail_command leave_cluster rebuild_text recover_from_majority_loss rejoin replicate_database resync transfer_leadership
   paxos_alter_member paxos_create_cluster paxos_demote_member paxos_fail_command paxos_leave_cluster
   paxos_promote_member paxos_rebuild_text paxos_recover_from_majority_loss paxos_rejoin
@@ -27,6 +27,7 @@ decide peers => qw(
   configure create_extension deliver_messages describe_roles fetch form_begin form_contents form_identity form_lock form_probe form_reach
   form_record form_unlock forward forward_batches greet hand_over introduce is_instance join_record pre_vote
   prepare readmit sequence_next snapshot_objects snapshot_open snapshot_parts snapshot_read transfer try_statement verified
+  check_setting fetch_settings shared_settings
   await_lockers build_index check_storage verify_prepare verify_read);
 
 # Anybody may call these, but with these arguments they need a privilege on something else.
@@ -94,7 +95,7 @@ decide unusable => 'paxos_position';
 decide hidden => qw(
   acceptor becoming change configuration former_member journal_file keeper kv kv_version kv_versions lock locks log log_entry logical_progress member_memory node
   notification ordered_sequence recorded replicated replicated_database replicated_subscription replicated_subscription_state request sequence_range
-  session sessions set_part subscription verification window zone_files);
+  session sessions set_part setting subscription verification window zone_files);
 decide readable => qw(
   activity alarms changes_kept cluster conversion_progress large_object latencies lock_waits members object objects parallel_apply replicated_role snapshot_progress stats status tables
   unportable_definitions);

@@ -1,0 +1,209 @@
+/*
+ * watch.c
+ *	  What a node does about its server's configuration without being asked.
+ *
+ * A node that has shared settings mails their digest to the others every few seconds.  One whose own digest differs
+ * starts the worker "paxos settings", which fetches them.  So a node that was down, was cut off, or has joined is one
+ * case, and a cluster without shared settings sends nothing.  The same worker retries rejected values after a reload.
+ *
+ * State: the digest, in shared memory for the mail's handler.  All of it is read again after a restart.
+ */
+#include "postgres.h"
+
+#include "access/table.h"
+#include "access/xact.h"
+#include "miscadmin.h"
+#include "port/pg_bswap.h"
+#include "postmaster/bgworker.h"
+#include "storage/shmem.h"
+#include "tcop/tcopprot.h"
+#include "utils/memutils.h"
+#include "utils/snapmgr.h"
+#include "utils/timestamp.h"
+
+#include "acceptor/configuration.h"
+#include "base/alarm.h"
+#include "base/clusters.h"
+#include "base/settings.h"
+#include "base/shmem.h"
+#include "base/worker.h"
+#include "config/certificates.h"
+#include "config/share.h"
+#include "config/store.h"
+#include "config/watch.h"
+#include "session/mailbox.h"
+#include "tables/table.h"
+
+#define LOOK_US UINT64CONST(3000000)
+
+PGDLLEXPORT void paxos_settings_main(Datum arg);
+
+typedef struct Digests
+{
+	pg_atomic_uint64 own;     /* written by the notifier */
+	pg_atomic_uint64 foreign; /* the last one that differed; 0 after the notifier has taken it */
+} Digests;
+
+static Digests *digests = NULL;
+
+Size
+paxos_config_shmem_size(void)
+{
+	return MAXALIGN(sizeof(Digests));
+}
+
+void
+paxos_config_shmem_init(void)
+{
+	bool found;
+
+	digests = ShmemInitStruct(paxos_shmem_name("paxos settings"), sizeof(Digests), &found);
+	if (found)
+		return;
+	pg_atomic_init_u64(&digests->own, 0);
+	pg_atomic_init_u64(&digests->foreign, 0);
+}
+
+void
+paxos_config_receive(px_node from, const char *data, uint32 len)
+{
+	uint64 digest;
+
+	if (len != sizeof(digest))
+		return;
+	memcpy(&digest, data, sizeof(digest));
+	if (pg_ntoh64(digest) != pg_atomic_read_u64(&digests->own))
+		pg_atomic_write_u64(&digests->foreign, pg_ntoh64(digest));
+}
+
+void
+paxos_settings_main(Datum arg)
+{
+	pqsignal(SIGTERM, die);
+	BackgroundWorkerUnblockSignals();
+	paxos_cluster_use(DatumGetInt32(arg));
+	BackgroundWorkerInitializeConnection(paxos_database, NULL, 0);
+	paxos_worker_secure();
+	StartTransactionCommand();
+	PushActiveSnapshot(GetTransactionSnapshot());
+	paxos_settings_fetch();
+	PopActiveSnapshot();
+	CommitTransactionCommand();
+}
+
+/* False if the last one is still running, or there is no room. */
+static bool
+start_worker(void)
+{
+	static BackgroundWorkerHandle *handle = NULL;
+	BackgroundWorker worker = *MyBgworkerEntry;
+	MemoryContext old;
+	pid_t pid;
+
+	if (handle != NULL && GetBackgroundWorkerPid(handle, &pid) != BGWH_STOPPED)
+		return false;
+	if (handle != NULL)
+		pfree(handle);
+	handle = NULL;
+	worker.bgw_restart_time = BGW_NEVER_RESTART;
+	strlcpy(worker.bgw_function_name, "paxos_settings_main", sizeof(worker.bgw_function_name));
+	strlcpy(worker.bgw_type, "paxos settings", sizeof(worker.bgw_type));
+	strlcpy(worker.bgw_name, "paxos settings", sizeof(worker.bgw_name));
+	old = MemoryContextSwitchTo(TopMemoryContext);
+	(void) RegisterDynamicBackgroundWorker(&worker, &handle);
+	MemoryContextSwitchTo(old);
+	return handle != NULL;
+}
+
+static void
+announce(List *members, uint64 digest)
+{
+	uint64 message = pg_hton64(digest);
+	ListCell *lc;
+
+	pg_atomic_write_u64(&digests->own, digest);
+	foreach (lc, members)
+	{
+		px_node node = ((const PaxosMember *) lfirst(lc))->node;
+
+		if (digest != 0 && paxos_shares_settings_with(node))
+			(void) paxos_mailbox_send(node, PAXOS_MAIL_SETTINGS, &message, sizeof(message));
+	}
+}
+
+static void
+look_at_settings(List *members)
+{
+	static TimestampTz tried_after = 0; /* this reload */
+	Relation rel = paxos_open_internal(PAXOS_SETTING_TABLE, AccessShareLock);
+	uint64 foreign = pg_atomic_exchange_u64(&digests->foreign, 0);
+	uint64 digest = 0;
+	StringInfoData rejected;
+	ListCell *lc;
+
+	initStringInfo(&rejected);
+	foreach (lc, paxos_settings_read(rel))
+	{
+		const PaxosSetting *setting = lfirst(lc);
+
+		digest = px_fold(digest, (uint64) setting->version) | 1;
+		if (setting->error != NULL)
+			appendStringInfo(&rejected, "%s%s", rejected.len > 0 ? ", " : "", setting->name);
+	}
+	table_close(rel, AccessShareLock);
+	announce(members, digest);
+
+	/* Every role can read an alarm, so it has neither values nor errors. */
+	if (rejected.len > 0)
+		paxos_alarm_raise(
+			PAXOS_ALARM_SETTING, 0,
+			psprintf("this server rejects the cluster's value for %s", rejected.data));
+	else
+		(void) paxos_alarm_clear(PAXOS_ALARM_SETTING, 0);
+	if (((foreign != 0 && foreign != digest) ||
+		 (rejected.len > 0 && tried_after != PgReloadTime)) &&
+		start_worker())
+		tried_after = PgReloadTime;
+}
+
+static void
+look(bool takes_part)
+{
+	List *members;
+
+	StartTransactionCommand();
+	PushActiveSnapshot(GetTransactionSnapshot());
+	members = takes_part ? paxos_node_members() : NIL;
+	paxos_certificates_look(members);
+	if (takes_part && paxos_adopts_settings())
+		look_at_settings(members);
+	else
+		(void) paxos_alarm_clear(PAXOS_ALARM_SETTING, 0);
+	PopActiveSnapshot();
+	CommitTransactionCommand();
+}
+
+void
+paxos_config_watch(void)
+{
+	static px_usec look_at = 0;
+	static TimestampTz reloaded_at = 0;
+
+	if (paxos_now_us() < look_at && reloaded_at == PgReloadTime)
+		return;
+	look_at = paxos_now_us() + LOOK_US;
+	reloaded_at = PgReloadTime;
+	PG_TRY();
+	{
+		look(paxos_takes_part(paxos_shared->membership));
+	}
+	PG_CATCH();
+	{
+		/* A lock was not free, or the extension is being dropped.  The next look will do. */
+		MemoryContextSwitchTo(TopMemoryContext);
+		FlushErrorState();
+		AbortCurrentTransaction();
+	}
+	PG_END_TRY();
+	MemoryContextSwitchTo(TopMemoryContext);
+}
