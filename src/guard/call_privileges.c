@@ -39,7 +39,7 @@ static const struct
 					{"pg_notify", 2, {TEXTOID, TEXTOID}},
 					{"emit_message", 4, {BOOLOID, TEXTOID, TEXTOID, BOOLOID}},
 					{"emit_message", 4, {BOOLOID, TEXTOID, BYTEAOID, BOOLOID}},
-					{"publication_tables", 1, {TEXTOID}},
+					{"publication_tables_15", 1, {TEXTOID}},
 					{"publication_tables", 1, {TEXTARRAYOID}},
 					{"advisory_lock", 2, {INT8OID, OIDOID}},
 					{"advisory_try", 2, {INT8OID, OIDOID}},

@@ -208,20 +208,21 @@ replacement(void)
 {
 	Oid type = builtin_argument_type();
 
-	return paxos_internal_function("publication_tables", 1, &type);
+	return paxos_internal_function(type == TEXTOID ? "publication_tables_15" : "publication_tables",
+								   1, &type);
 }
 
-/* paxos.publication_tables(text), and (text[]).  Both exist, because pg_upgrade keeps them. */
+/* paxos.publication_tables() and paxos.publication_tables_15().  Both exist, because pg_upgrade keeps them. */
 Datum
 paxos_publication_tables(PG_FUNCTION_ARGS)
 {
 	if (fcinfo->flinfo->fn_extra == NULL)
 	{
+		paxos_builtin_check_execute(F_PG_GET_PUBLICATION_TABLES);
 		if (fcinfo->flinfo->fn_oid != replacement())
 			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 							errmsg("this function is for another version of PostgreSQL"),
 							errhint("Use the view pg_publication_tables.")));
-		paxos_builtin_check_execute(F_PG_GET_PUBLICATION_TABLES);
 	}
 	for (;;)
 	{
@@ -237,8 +238,10 @@ paxos_unpublished_replace(FuncExpr *call)
 {
 	Oid own = replacement();
 
-	if (OidIsValid(own)) /* else the script is older */
-		call->funcid = own;
+	if (!OidIsValid(own)) /* the script is older */
+		return;
+	call->funcid = own;
+	call->funcvariadic = false;
 }
 
 /* ---- statements ---- */

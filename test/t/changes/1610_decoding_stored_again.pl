@@ -107,7 +107,7 @@ $c->await_equal;
 is($n2->sql(q{SELECT pubname, tablename FROM pg_publication_tables ORDER BY 1}), "everything|seat\nsettings|kv", 'FOR ALL TABLES has no table of the extension');
 $n1->fails($_, '22023', qr/internal to paxos_ext/, "refused: $_")
   for 'CREATE PUBLICATION leases FOR TABLE seat, paxos.session', 'ALTER PUBLICATION settings ADD TABLE paxos.log_entry';
-$n1->fails('SELECT paxos.publication_tables(' . (PaxosCluster::major() < 16 ? q{VARIADIC '{everything}'::text[]} : q{'everything'::text}) . ')',
+$n1->fails('SELECT paxos.' . (PaxosCluster::major() < 16 ? q{publication_tables('{everything}')} : q{publication_tables_15('everything')}),
 	'0A000', qr/another version/, 'the replacement for other versions cannot be called');
 
 $plain->sql(q{CREATE DATABASE mirror});

@@ -116,6 +116,8 @@ my %known = (
 	subscription_owner => { good => [ "'a'" ], any => [qw(name)], fails => '00000|42501' },
 	own_position => { good => [ 1 ], fails => '00000' },
 	emit_message => { good => [ 'false', "'x'", "''", 'false' ], any => [qw(transactional prefix message flush)], fails => '00000' },
+	publication_tables => { good => ["'{none}'"], any => [qw(pubnames)], fails => '00000|42704|0A000' },
+	publication_tables_15 => { good => ["'none'"], any => [qw(pubname)], fails => '00000|42704|0A000' },
 	pg_notify => { good => [ "'x'", "''" ], fails => '00000|22023' },
 	map({ $_ => { good => [ 1, 0 ], any => [qw(key called)], fails => '00000|22023' } } qw(advisory_lock advisory_try)),
 	map({ $_ => { good => [ 1, 1, 0 ], any => [qw(key1 key2 called)], fails => '00000|22023' } } qw(advisory_lock_pair advisory_try_pair)),

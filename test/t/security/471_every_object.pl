@@ -58,6 +58,8 @@ my %guarded = (
 	currval => q{'secret_id_seq'},
 	lastval => '',
 	sequence_last_value => q{'secret_id_seq'},
+	publication_tables => q{'{}'},
+	publication_tables_15 => q{'any'},
 	nextval => q{'secret_id_seq'},
 	setval => q{'secret_id_seq', 5, true});
 decide guarded => keys %guarded;
@@ -148,7 +150,7 @@ SELECT paxos_session_open('1h', '$secret', 77);
 SELECT paxos_lock('$secret', session => 77);
 END
 
-$n->sql('REVOKE EXECUTE ON FUNCTION pg_catalog.lastval, pg_sequence_last_value FROM PUBLIC');
+$n->sql('REVOKE EXECUTE ON FUNCTION pg_catalog.lastval, pg_sequence_last_value, pg_get_publication_tables FROM PUBLIC');
 
 my $members = "JOIN pg_depend d ON (d.classid, d.objid, d.deptype) = (o.tableoid, o.oid, 'e')
 	JOIN pg_extension e ON e.oid = d.refobjid AND e.extname = 'paxos_ext'";
