@@ -122,8 +122,7 @@ should_take_over(px_node holder)
 	if (vacant_since == 0)
 		vacant_since = paxos_now_us();
 	return paxos_now_us() - vacant_since >=
-		   election_timeouts((has_left ? 0 : 1) +
-							 (paxos_node_runs_jobs() ? 0 : LEADER_ADVANTAGE));
+		   election_timeouts((has_left ? 0 : 1) + (paxos_node_runs_jobs() ? 0 : LEADER_ADVANTAGE));
 }
 
 static void

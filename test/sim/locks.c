@@ -364,7 +364,8 @@ keep_ahead(px_node n, const Client *c)
 	px_lock lock = {
 		.key = TABLE_KEY, .owner = owner_of(n, c), .modes = c->modes, .scope = PX_LOCK_INTENT};
 
-	if (!world.ahead || c->flags != 0 || !one_in(3))
+	/* Always before the first lock, which may have to recall a table. */
+	if (!world.ahead || c->flags != 0 || (c->n_held + c->n_awaited > 0 && !one_in(4)))
 		return;
 	if (one_in(4))
 		give_back_ahead(n, c);
@@ -737,6 +738,40 @@ run_client(px_node n, Client *c)
 	}
 }
 
+static bool
+is_held_elsewhere(const px_lock *lock)
+{
+	EACH_NODE(n)
+	{
+		for (const Client *c = world.nodes[n].clients; c < world.nodes[n].clients + CLIENTS; c++)
+		{
+			for (int i = 0; i < c->n_held; i++)
+			{
+				if (exclude(lock, &c->held[i]))
+					return true;
+			}
+		}
+	}
+	return false;
+}
+
+/* A private lock under a kept table is unknown to the manager, so only the intent lock protects a row that is kept ahead. */
+static void
+check_ahead(px_node n)
+{
+	px_lock_table *table = px_locks_table(world.nodes[n].locks);
+
+	for (px_lock_ref ref = 0;
+		 world.ahead && !world.forgotten && (ref = px_lock_next(table, ref)) != 0;)
+	{
+		const px_lock *lock = px_lock_at(table, ref);
+
+		if (px_lock_is_ahead(lock) && lock->node == n && lock->state == PX_LOCK_GRANTED &&
+			lock->scope == PX_LOCK_ROW && is_held_elsewhere(lock))
+			wrong("a row is kept ahead that another node holds");
+	}
+}
+
 static void
 step(void)
 {
@@ -756,6 +791,7 @@ step(void)
 	if (one_in(2))
 		answer_inquiry(n);
 	run_client(n, &node->clients[below(CLIENTS)]);
+	check_ahead(n);
 	if (px_locks_table(node->locks)->used > world.capacity)
 		wrong("a table exceeds its capacity");
 }
