@@ -110,32 +110,45 @@ sub start_busy_client
 	my $pid = fork // die "fork: $!\n";
 	return $pid if $pid;
 	open STDOUT, '>', '/dev/null' or POSIX::_exit(127);
-	exec $PGBENCH, qw(-n -R 30 -T 600 -f), "$ENV{PAXOS_WORK}/busy.sql", $node->conninfo or POSIX::_exit(127);
+	exec $PGBENCH, qw(-n -R 50 -T 600 -f), "$ENV{PAXOS_WORK}/busy.sql", $node->conninfo or POSIX::_exit(127);
 }
 
-# The milliseconds of each case.
+# The milliseconds of each case, or false if the lock manager has moved.
 my $batch = 0;
-sub turn
+sub try_turn
 {
 	my ($c, $delay_ms) = @_;
 	my $leader = $c->await_leader;
 	my ($far) = grep { $_ != $leader } $c->nodes;
 	my $busy = start_busy_client($leader);
 	my $is_manager = sub { $far->sql('SELECT paxos.row_lock_manager()') == $leader->id };
-	my %ms;
+	my (%ms, $stayed);
 	my $done = eval {
-		PaxosCluster::poll('the leader grants the locks', $is_manager);
 		set_delay($c, 0);
+		PaxosCluster::poll('the leader grants the locks', $is_manager);
 		run_client($far, 'order', 20, ++$batch);    # until the node has a read lease, and keeps the locks of foreign keys
 		set_delay($c, $delay_ms);
 		%ms = map { $_->[0] => run_client($far, @$_[ 0, 1 ], $batch) } @cases, [ lock => 40 ];
-		$is_manager->() or die "the lock manager has moved\n";
+		$stayed = $is_manager->();
+		1;
 	};
 	my $error = $@;
 	kill 'TERM', $busy;
 	waitpid $busy, 0;
 	die $error if !$done;    ## no critic (RequireCarping)
-	return \%ms;
+	return $stayed && \%ms;
+}
+
+# On a busy machine the leader's client can stall, and the follower then takes over.
+sub turn
+{
+	my @arguments = @_;
+	for (1 .. 5)
+	{
+		my $ms = try_turn(@arguments);
+		return $ms if $ms;
+	}
+	die "the lock manager keeps moving\n";
 }
 
 my @builds = map { /^(.*?)=(.*)$/ && { name => $1, cluster => start_cluster("$2") } } @ARGV;
