@@ -112,7 +112,7 @@ for my $where ('another node', 'the same node')
 	blocks($mine, "BEGIN; UPDATE item SET n = n + 1 WHERE $rows AND n < 100");
 	is($managers->query("SELECT string_agg((id - $first)::text, '') FROM (SELECT id FROM item WHERE $rows FOR UPDATE SKIP LOCKED) t"),
 		'356', "$where: later rows are free");
-	blocks($holder, "UPDATE item SET n = 100 WHERE id = $later");
+	blocks($holder, "UPDATE item SET n = 100 WHERE id BETWEEN $later AND $later");
 	$beside->end;
 	is($holder->answer . $holder->end, '', 'the holder takes one with no deadlock');
 	is($mine->answer . $mine->query("SELECT string_agg(n::text, ' ' ORDER BY id) FROM item WHERE $rows") . $mine->end,
