@@ -20,16 +20,20 @@
 #include "catalog/partition.h"
 #include "catalog/pg_class.h"
 #include "commands/defrem.h"
+#include "executor/spi.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
+#include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
 #include "analyze/origin.h"
+#include "analyze/queue.h"
 #include "analyze/restored.h"
 #include "base/compat.h"
+#include "base/own_objects.h"
 #include "base/require.h"
 #include "base/stand_aside.h"
 #include "base/utility.h"
@@ -38,7 +42,6 @@
 #include "replicated/database.h"
 #include "session/wait.h"
 #include "table_locks/statement.h"
-#include "tables/table.h"
 
 /* What fits into a command. */
 #define TABLES_PER_COMMAND 4096
@@ -117,7 +120,7 @@ add_restored(Draft *draft)
 	{
 		Oid relid = lfirst_oid(relation);
 
-		if (!paxos_is_consensus_table(paxos_table_of_statistics(relid)))
+		if (!paxos_analyze_reaches(paxos_table_of_statistics(relid)))
 			continue;
 		foreach (record, paxos_restored_records(relid))
 			add_relation(draft, relid, lfirst(record));
@@ -182,8 +185,8 @@ analyzes(const VacuumStmt *stmt)
 static bool
 was_analyzed(Oid relid)
 {
-	return SearchSysCacheExists1(RELOID, ObjectIdGetDatum(relid)) &&
-		   paxos_is_consensus_table(relid) && paxos_may_maintain(relid);
+	return SearchSysCacheExists1(RELOID, ObjectIdGetDatum(relid)) && paxos_analyze_reaches(relid) &&
+		   paxos_may_maintain(relid);
 }
 
 /* A partitioned table stands for its partitions. */
@@ -230,6 +233,28 @@ note_tables(const VacuumStmt *stmt)
 			analyzed = lappend_oid(analyzed, lfirst_oid(lc));
 	}
 	MemoryContextSwitchTo(caller);
+}
+
+void
+paxos_analyze_note_converted(const List *relids)
+{
+	int nest_level = paxos_secure_search_path();
+
+	SPI_connect();
+	if (SPI_execute(paxos_analyzed_query, true, 0) != SPI_OK_SELECT)
+		elog(ERROR, "could not read pg_class");
+	MemoryContextSwitchTo(TopTransactionContext);
+	for (uint64 i = 0; i < SPI_processed; i++)
+	{
+		bool isnull;
+		Oid relid = DatumGetObjectId(
+			SPI_getbinval(SPI_tuptable->vals[i], SPI_tuptable->tupdesc, 3, &isnull));
+
+		if (list_member_oid(relids, relid) || get_rel_relkind(relid) == RELKIND_FOREIGN_TABLE)
+			analyzed = lappend_oid(analyzed, relid);
+	}
+	SPI_finish();
+	AtEOXact_GUC(true, nest_level);
 }
 
 static bool

@@ -10,6 +10,9 @@
 extern PaxosUtilityHandler paxos_analyze_utility;
 extern PaxosAccessHandler paxos_analyze_access;
 
+/* The transaction converts these tables, and the foreign ones.  The other nodes will analyze those that this node has analyzed. */
+extern void paxos_analyze_note_converted(const List *relids);
+
 extern void paxos_analyze_before_commit(void);
 extern void paxos_analyze_at_end(bool committed);
 

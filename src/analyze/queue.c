@@ -11,6 +11,7 @@
 
 #include "access/xact.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_class.h"
 #include "miscadmin.h"
 #include "pgstat.h"
 #include "storage/fd.h"
@@ -20,6 +21,7 @@
 #include "analyze/queue.h"
 #include "analyze/restored.h"
 #include "base/shmem.h"
+#include "tables/object.h"
 #include "tables/table.h"
 
 #define RETRY_US UINT64CONST(1000000)
@@ -37,6 +39,21 @@ typedef struct Task
 static List *waiting = NIL; /* of Task */
 static BackgroundWorkerHandle *worker = NULL;
 static px_usec retry_at = 0;
+
+const char *const paxos_analyzed_query =
+	"WITH analyzed AS (SELECT * FROM pg_class WHERE relkind IN ('r', 'p', 'f', 'm')"
+	" AND oid >= 16384 AND (reltuples > 0 OR (reltuples = 0 AND relhassubclass AND relkind = 'r')))"
+	" SELECT nspname, relname, c.oid FROM analyzed c JOIN pg_namespace n ON n.oid = relnamespace"
+	" WHERE NOT relispartition"
+	" OR c.oid NOT IN (SELECT inhrelid FROM pg_inherits JOIN analyzed p ON p.oid = inhparent)"
+	" ORDER BY relpages";
+
+bool
+paxos_analyze_reaches(Oid relid)
+{
+	return paxos_is_consensus_table(relid) || (get_rel_relkind(relid) == RELKIND_FOREIGN_TABLE &&
+											   paxos_object_id(RelationRelationId, relid) != 0);
+}
 
 char *
 paxos_analyze_file(void)
@@ -76,7 +93,7 @@ enqueue(char *const *names, int n_strings)
 		appendStringInfoChar(&record, '\0');
 	}
 	if (!OidIsValid(relid) ||
-		!paxos_is_consensus_table(record.len > 0 ? paxos_table_of_statistics(relid) : relid) ||
+		!paxos_analyze_reaches(record.len > 0 ? paxos_table_of_statistics(relid) : relid) ||
 		(record.len == 0 && is_to_be_analyzed(relid)))
 		return;
 	caller = MemoryContextSwitchTo(TopMemoryContext);
@@ -86,6 +103,12 @@ enqueue(char *const *names, int n_strings)
 	memcpy(task->record, record.data, record.len);
 	waiting = lappend(waiting, task);
 	MemoryContextSwitchTo(caller);
+}
+
+void
+paxos_analyze_later(char *schema, char *name)
+{
+	enqueue((char *[]){schema, name}, 0);
 }
 
 void

@@ -26,6 +26,7 @@
 #include "utils/snapmgr.h"
 
 #include "acceptor/configuration.h"
+#include "analyze/origin.h"
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/require.h"
@@ -430,6 +431,7 @@ convert(PaxosConversion *conversion)
 		enter_phase(PHASE_SENDING);
 		send_snapshot(conversion);
 		freeze_tables(conversion);
+		paxos_analyze_note_converted(paxos_tables_among(conversion->objects));
 		paxos_writeset_is_heavy();
 		paxos_parallel_apply_required = true;
 	}

@@ -64,6 +64,7 @@
 #include "acceptor/node.h"
 #include "acceptor/node_row.h"
 #include "acceptor/transition.h"
+#include "analyze/queue.h"
 #include "base/error.h"
 #include "base/require.h"
 #include "base/settings.h"
@@ -884,6 +885,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	uint64 bytes_expected;
 	List *parts;
 	List *objects;
+	List *analyzed;
 	List *dropped_roles;
 	List *published;
 	List *subscribed = NIL;
@@ -901,6 +903,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	MemoryContextSwitchTo(cxt);
 	parts = paxos_source_parts(&bytes_expected);
 	objects = paxos_source_objects();
+	analyzed = paxos_witness ? NIL : paxos_source_analyzed();
 	if (paxos_witness)
 	{
 		parts = parts_of_witness(parts);
@@ -1032,6 +1035,9 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	paxos_roles_drop(dropped_roles);
 	store_state(state);
 	paxos_slots_invalidate();
+	foreach (lc, analyzed)
+		paxos_analyze_later(lfirst_node(RangeVar, lc)->schemaname,
+							lfirst_node(RangeVar, lc)->relname);
 	PopActiveSnapshot();
 
 	paxos_acceptor_lock_acquire();

@@ -39,6 +39,7 @@
 #include "acceptor/failure_report.h"
 #include "acceptor/log.h"
 #include "acceptor/node.h"
+#include "analyze/queue.h"
 #include "base/compat.h"
 #include "base/settings.h"
 #include "base/shmem.h"
@@ -198,6 +199,18 @@ paxos_source_parts(uint64 *bytes_expected)
 	}
 	PQclear(res);
 	return parts;
+}
+
+List *
+paxos_source_analyzed(void)
+{
+	PGresult *res = ask(paxos_analyzed_query, 0, NULL, 0);
+	List *names = NIL;
+
+	for (int i = 0; i < PQntuples(res); i++)
+		names = lappend(names, makeRangeVar(field(res, i, 0), field(res, i, 1), -1));
+	PQclear(res);
+	return names;
 }
 
 List *

@@ -60,6 +60,9 @@ extern void paxos_source_close(void);
 extern List *paxos_source_parts(uint64 *bytes_expected);
 extern List *paxos_source_objects(void);
 
+/* The relations that it has analyzed, of RangeVar *. */
+extern List *paxos_source_analyzed(void);
+
 /* Fill an empty relation with the rows of a part. */
 extern void paxos_source_copy_rows(Oid relid, const PaxosSourcePart *part, bool frozen);
 

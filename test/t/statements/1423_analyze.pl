@@ -6,7 +6,11 @@ use Test::More;
 
 my $c = PaxosCluster->new(nodes => 3, conf => "autovacuum = off\n");
 my ($n1, $n2, $n3) = $c->nodes;
+$n1->sql('CREATE SCHEMA old; CREATE TABLE old.t (id int) PARTITION BY LIST (id); CREATE TABLE old.t1 PARTITION OF old.t DEFAULT');
+$n1->sql('INSERT INTO old.t VALUES (1); ANALYZE old.t');
 $n1->sql('SELECT paxos_replicate_database()');
+$n2->poll_sql(q{SELECT count(*) FROM pg_stats WHERE schemaname = 'old'}, 2);
+pass('a conversion brings statistics to the other nodes');
 $n1->sql(<<'END');
 CREATE ROLE ann LOGIN;
 CREATE TABLE sale (id int, shop int) PARTITION BY RANGE (id);
@@ -49,4 +53,19 @@ $n1->poll_sql('SELECT count(*) = 1 FROM missed');
 $n1->sql('ANALYZE');
 $n3->start;
 arrives('hers loaded missed sale sale1 skipped vacuumed', 'all tables, also on a node that was down', $n2, $n3);
+
+# Autovacuum analyzes neither foreign nor partitioned tables.
+$n1->sql(<<'END');
+CREATE EXTENSION file_fdw; CREATE SERVER files FOREIGN DATA WRAPPER file_fdw;
+CREATE FOREIGN TABLE price (n int) SERVER files OPTIONS (filename 'PG_VERSION');
+CREATE FOREIGN TABLE costly (n int) SERVER files OPTIONS (filename 'PG_VERSION');
+CREATE TABLE empty (id int);
+ANALYZE price;
+END
+my $all = 'hers loaded missed price sale sale1 skipped vacuumed';
+arrives($all, 'a foreign table', $n2, $n3);
+
+my $newcomer = $c->add_newcomer('four', cut => -1);
+arrives($all, 'a node that loads a snapshot analyzes what its source has analyzed', $newcomer);
+is($newcomer->sql(q{SELECT string_agg(reltuples::text, ' ') FROM pg_class WHERE relname IN ('costly', 'empty')}), '-1 -1', '... and nothing else');
 done_testing;
