@@ -71,6 +71,7 @@
 #include "replicated/closed.h"
 #include "roles/other_database.h"
 #include "row_locks/access_method.h"
+#include "schedulers/cron_runs.h"
 #include "schedulers/partman.h"
 #include "schedulers/unschedule.h"
 #include "sequences/calls.h"
@@ -125,6 +126,7 @@ analyze(ParseState *state, Query *query, JumbleState *jumble)
 	if (previous.analyze != NULL)
 		previous.analyze(state, query, jumble);
 	paxos_partman_analyze(state, query);
+	paxos_cron_runs_analyze(state, query);
 	paxos_query_analyze(state, query);
 	paxos_index_function_analyze(state, query);
 	paxos_own_access_analyze(state, query);

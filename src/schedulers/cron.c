@@ -9,7 +9,7 @@
  * pg_cron's own invalidation comes from a trigger, which fires only on the origin.  So the keeper sends one whenever leadership
  * has changed, or the leader has applied anything, at most once in the launcher's interval.
  *
- * State: in the keeper, what it has last told the launcher.
+ * State: in the keeper, what it has last told the launcher.  In the launcher, whether its node led at its last scan.
  */
 #include "postgres.h"
 
@@ -31,6 +31,8 @@
 
 #define INTERVAL_US UINT64CONST(1000000)
 
+static bool launcher_leads = false;
+
 bool
 paxos_cron_is_loaded(void)
 {
@@ -41,19 +43,37 @@ paxos_cron_is_loaded(void)
 	return loaded > 0;
 }
 
+bool
+paxos_is_cron_launcher(void)
+{
+	return paxos_is_worker_named("pg_cron launcher");
+}
+
+bool
+paxos_cron_launcher_leads(void)
+{
+	return launcher_leads;
+}
+
+Oid
+paxos_cron_relation(const char *name)
+{
+	return get_relname_relid(name, get_namespace_oid("cron", true));
+}
+
 Oid
 paxos_cron_jobs(void)
 {
-	Oid jobs = get_relname_relid("job", get_namespace_oid("cron", true));
+	Oid jobs = paxos_cron_relation("job");
 
 	return OidIsValid(jobs) && paxos_is_consensus_table(jobs) ? jobs : InvalidOid;
 }
 
 /* The launcher numbers its runs by calling nextval_oid(), which sees only this node's copy of the sequence. */
 static void
-continue_run_numbers(Oid schema)
+continue_run_numbers(void)
 {
-	Oid sequence = get_relname_relid("runid_seq", schema);
+	Oid sequence = paxos_cron_relation("runid_seq");
 	bool isnull;
 	Datum last;
 
@@ -69,6 +89,21 @@ continue_run_numbers(Oid schema)
 	SPI_finish();
 }
 
+/* The runs of an earlier leader have ended with it.  If one has not, its launcher records the result later. */
+static void
+take_over(void)
+{
+	launcher_leads = true;
+	if (!OidIsValid(paxos_cron_relation("job_run_details")))
+		return;
+	if (SPI_connect() != SPI_OK_CONNECT ||
+		SPI_execute("UPDATE cron.job_run_details SET status = 'failed', return_message = "
+					"'server restarted' WHERE status IN ('starting', 'running')",
+					false, 0) != SPI_OK_UPDATE)
+		elog(ERROR, "could not update cron.job_run_details");
+	SPI_finish();
+}
+
 static bool
 next_row_for_launcher(TableScanDesc scan, ScanDirection direction, TupleTableSlot *row)
 {
@@ -76,19 +111,22 @@ next_row_for_launcher(TableScanDesc scan, ScanDirection direction, TupleTableSlo
 		return heap_getnextslot(scan, direction, row);
 	if (!paxos_node_runs_jobs())
 	{
+		launcher_leads = false;
 		ExecClearTuple(row);
 		return false;
 	}
 	if (heap_getnextslot(scan, direction, row))
 		return true;
-	continue_run_numbers(RelationGetNamespace(scan->rs_rd));
+	if (!launcher_leads)
+		take_over();
+	continue_run_numbers();
 	return false;
 }
 
 void
 paxos_cron_wrap_scans(TableAmRoutine *routine)
 {
-	if (paxos_is_worker_named("pg_cron launcher"))
+	if (paxos_is_cron_launcher())
 		routine->scan_getnextslot = next_row_for_launcher;
 }
 

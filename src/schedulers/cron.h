@@ -12,6 +12,13 @@
 /* Is pg_cron preloaded? */
 extern bool paxos_cron_is_loaded(void);
 
+/* Is this process its launcher?  And has that found its node to be the leader? */
+extern bool paxos_is_cron_launcher(void);
+extern bool paxos_cron_launcher_leads(void);
+
+/* A relation in its schema, or InvalidOid. */
+extern Oid paxos_cron_relation(const char *name);
+
 /* The table cron.job if it is a consensus table, or else InvalidOid. */
 extern Oid paxos_cron_jobs(void);
 

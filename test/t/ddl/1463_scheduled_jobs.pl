@@ -70,8 +70,22 @@ sub runs_of_a_minute
 is(runs_of_a_minute($other), "count $leader->{port}, doomed $leader->{port}", 'each job runs once, on the leader');
 is(maintains($other, 10, 20, 30, 40, 50), $leader->{port}, 'so does the maintenance of partitions');
 
+is($other->sql('SELECT last_value >= (SELECT max(runid) FROM cron.job_run_details) AND is_called FROM cron.runid_seq'), 't', 'a dump finds the sequence past the runs');
+
+# A run that lasts until its node fails.
+my $status = 'SELECT status FROM cron.job_run_details WHERE runid = 0';
+$leader->sql(q{INSERT INTO cron.job_run_details (runid, status) VALUES (0, 'running')});
+($follower) = grep { $_ != $leader } $c->nodes;
+my $offset = $follower->log_size;
+$follower->restart;
+PaxosCluster::poll('its launcher has started', sub { $follower->log_since($offset) =~ /pg_cron scheduler started/ });
+is($leader->sql($status), 'running', 'the restart of a follower fails no job');
+
 $leader->kill9;
 $leader = $c->await_leader;
+$leader->poll_sql($status, 'failed');
+pass('the next leader marks the runs of a failed one');
+$leader->sql('DELETE FROM cron.job_run_details WHERE runid = 0');
 ($follower) = grep { $_ != $leader } $c->alive;
 is(maintains($follower, 60, 70, 80), $leader->{port}, 'maintenance goes on after the leader has failed');
 $follower->sql(q{SELECT cron.unschedule('doomed')});
