@@ -2,8 +2,6 @@
  * cluster_view.c
  *	  The function behind the view paxos.cluster: what each member reports about itself.
  *
- * All members are asked at the same time, each over a new connection.  The proposer's connections
- * would not do: a quarantined member refuses them, and its alarms are the ones that matter most.
  * The query uses only functions that every release has, so members can run any version.  This node
  * runs the same query locally, and so appears even if it cannot log in anywhere.
  *
@@ -22,12 +20,11 @@
 #include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/guc.h"
-#include "utils/timestamp.h"
 
 #include "acceptor/configuration.h"
+#include "admin/ask_members.h"
 #include "base/own_objects.h"
 #include "base/require.h"
-#include "base/settings.h"
 #include "base/shmem.h"
 #include "base/sql_function.h"
 #include "net/connection.h"
@@ -35,10 +32,6 @@
 PG_FUNCTION_INFO_V1(paxos_member_reports);
 
 #define APPLICATION_NAME PAXOS_STATEMENT_APPLICATION "status"
-
-/* A member that has been silent for SILENT_MS is probably down, and gets only SHORT_TIMEOUT_MS. */
-#define SILENT_MS 5000
-#define SHORT_TIMEOUT_MS 1000
 
 /* The columns of paxos.member_reports().  Those from COLUMN_STATE on are a member's answer. */
 enum
@@ -69,18 +62,9 @@ static const char *const report_query =
 	" (SELECT array_agg(alarm ORDER BY alarm, slot), array_agg(detail ORDER BY alarm, slot)"
 	" FROM paxos.node_alarms()) a(names, details)";
 
-typedef enum Step
-{
-	STEP_CONNECT,
-	STEP_SET_TIMEOUT,
-	STEP_QUERY
-} Step;
-
 typedef struct Report
 {
 	const PaxosMember *member;
-	Step step;
-	int timeout_ms;
 	char *columns[N_COLUMNS]; /* as text; NULL: unknown */
 } Report;
 
@@ -109,25 +93,6 @@ address_of(const char *conninfo)
 	return address;
 }
 
-static int
-timeout_for(px_node node)
-{
-	TimestampTz last_contact = 0;
-
-	LWLockAcquire(paxos_proposer_lock, LW_SHARED);
-	for (int i = 0; i < paxos_shared->n_peers; i++)
-	{
-		if (paxos_shared->peers[i].node == node && paxos_shared->peers[i].connected)
-			last_contact = paxos_shared->peers[i].last_contact;
-	}
-	LWLockRelease(paxos_proposer_lock);
-
-	if (last_contact == 0 ||
-		TimestampDifferenceExceeds(last_contact, GetCurrentTimestamp(), SILENT_MS))
-		return Min(paxos_connect_timeout_ms, SHORT_TIMEOUT_MS);
-	return paxos_connect_timeout_ms;
-}
-
 static void
 report_locally(Report *report)
 {
@@ -150,102 +115,39 @@ report_locally(Report *report)
 
 /* The server at a member's address may have been reinstalled, or belong to another cluster. */
 static void
-take_answer(Report *report, const PGresult *result, const char *cluster_id)
+take_answer(Report *report, const PaxosQuestion *answer, const char *cluster_id)
 {
-	if (PQntuples(result) != 1 || PQnfields(result) != N_REPORTED + 2)
+	char **values = answer->values;
+
+	if (answer->error != NULL)
+		report->columns[COLUMN_ERROR] = answer->error;
+	else if (answer->n_values != N_REPORTED + 2 || values[0] == NULL)
 		report->columns[COLUMN_ERROR] = "malformed answer";
-	else if (strcmp(PQgetvalue(result, 0, N_REPORTED), cluster_id) != 0 ||
-			 strtol(PQgetvalue(result, 0, N_REPORTED + 1), NULL, 10) != report->member->node)
-		report->columns[COLUMN_ERROR] =
-			psprintf("the server at this address is not this member (its state is \"%s\")",
-					 PQgetvalue(result, 0, 0));
+	else if (values[N_REPORTED] == NULL || values[N_REPORTED + 1] == NULL ||
+			 strcmp(values[N_REPORTED], cluster_id) != 0 ||
+			 strtol(values[N_REPORTED + 1], NULL, 10) != report->member->node)
+		report->columns[COLUMN_ERROR] = psprintf(
+			"the server at this address is not this member (its state is \"%s\")", values[0]);
 	else
-	{
-		for (int i = 0; i < N_REPORTED; i++)
-		{
-			if (!PQgetisnull(result, 0, i))
-				report->columns[COLUMN_STATE + i] = pstrdup(PQgetvalue(result, 0, i));
-		}
-	}
-}
-
-/* The current step has ended.  Returns true if another one has begun. */
-static bool
-advance(Report *report, PaxosConn *conn, const char *cluster_id)
-{
-	char **error = &report->columns[COLUMN_ERROR];
-	PGresult *result;
-
-	/* Without a timeout there, a blocked member would keep a backend for each call that gave up. */
-	if (report->step == STEP_CONNECT)
-	{
-		report->step = STEP_SET_TIMEOUT;
-		return paxos_conn_connected(conn, error) &&
-			   paxos_conn_send(conn, psprintf("SET statement_timeout = %d", report->timeout_ms), 0,
-							   NULL, 0, error);
-	}
-
-	result = paxos_conn_result(conn, error);
-	if (result == NULL)
-		return false;
-	if (PQresultStatus(result) == PGRES_FATAL_ERROR)
-	{
-		const char *message = PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
-
-		*error = pchomp(message != NULL ? message : PQresultErrorMessage(result));
-	}
-	else if (report->step == STEP_QUERY)
-		take_answer(report, result, cluster_id);
-	PQclear(result);
-	if (*error != NULL || report->step == STEP_QUERY)
-		return false;
-	report->step = STEP_QUERY;
-	return paxos_conn_send(conn, report_query, 0, NULL, 0, error);
+		memcpy(&report->columns[COLUMN_STATE], values, sizeof(char *) * N_REPORTED);
 }
 
 /* Fills in the report, or the error, of each member but 'self'. */
 static void
 ask_members(Report *reports, int n, px_node self, const char *cluster_id)
 {
-	PaxosConn **conns = palloc0(sizeof(PaxosConn *) * n);
-	px_usec start = paxos_now_us();
+	PaxosQuestion *questions = palloc0(sizeof(PaxosQuestion) * n);
 
 	for (int i = 0; i < n; i++)
 	{
-		Report *report = &reports[i];
-
-		if (report->member->node == self)
-			continue;
-		report->timeout_ms = timeout_for(report->member->node);
-		conns[i] = paxos_conn_connect(report->member->conninfo, APPLICATION_NAME,
-									  report->timeout_ms, &report->columns[COLUMN_ERROR]);
+		if (reports[i].member->node != self)
+			questions[i] = (PaxosQuestion){reports[i].member, report_query};
 	}
-
-	for (;;)
+	paxos_ask_members(questions, n, APPLICATION_NAME);
+	for (int i = 0; i < n; i++)
 	{
-		int first = -1; /* the one whose time is up first */
-		int i;
-
-		for (i = 0; i < n; i++)
-		{
-			if (conns[i] != NULL &&
-				(first < 0 || reports[i].timeout_ms < reports[first].timeout_ms))
-				first = i;
-		}
-		if (first < 0)
-			break;
-
-		i = paxos_conn_wait(conns, n, start + (px_usec) reports[first].timeout_ms * 1000);
-		if (i < 0)
-		{
-			i = first;
-			reports[i].columns[COLUMN_ERROR] =
-				psprintf("no answer within %d ms", reports[i].timeout_ms);
-		}
-		else if (advance(&reports[i], conns[i], cluster_id))
-			continue;
-		paxos_conn_close(conns[i]);
-		conns[i] = NULL;
+		if (questions[i].member != NULL)
+			take_answer(&reports[i], &questions[i], cluster_id);
 	}
 }
 

@@ -20,6 +20,7 @@ PG_FUNCTION_INFO_V1(paxos_sql_is_restricted);
 static const char *const names[] = {
 	"accept",
 	"accept_slots",
+	"act_for",
 	"add_member",
 	"await_lockers",
 	"await_transactions",

@@ -5,6 +5,7 @@
 #ifndef PAXOSCTL_COMMANDS_H
 #define PAXOSCTL_COMMANDS_H
 
+extern void command_activity(void);
 extern void command_config(void);
 extern void command_doctor(void);
 extern void command_drain(void);

@@ -52,6 +52,9 @@ static const Command commands[] = {
 	 "  paxosctl config set search_path '\"$user\", app'     # as in postgresql.conf\n"
 	 "  paxosctl config reset work_mem\n"
 	 "  paxosctl config show          # all that were set, or the one that you name\n"},
+	{"activity", command_activity, NULL, "show the sessions of all members, and who blocks whom",
+	 "  paxosctl activity\n"
+	 "  psql -c \"SELECT paxos_terminate_backend('db2', 20738)\"     # ends one of them\n"},
 	{"restart", command_restart, NULL, "drain this server, restart it, and wait until it is back",
 	 "  paxosctl restart\n"
 	 "  paxosctl restart --restart-command 'systemctl restart postgresql-15'\n"},

@@ -36,6 +36,16 @@ $manual->await('paxosctl doctor', qr/3 of 3 voters up/, 'doctor finds nothing');
 $manual->run('CREATE ROLE exporter');
 is($db3->sql_after_barrier(q{SELECT pg_has_role('exporter', 'pg_monitor', 'USAGE')}), 't', 'the role is on the other nodes');
 
+# A session on db3 blocks a migration on db1.
+my ($blocker, $migration) = map { $_->session } $db3, $db1;
+$blocker->query('BEGIN; TABLE shop.orders');
+$migration->ask('ALTER TABLE shop.orders ADD note text');
+$db2->poll_sql("SELECT count(*) > 0 FROM paxos.lock_waits WHERE blocker_pid = $blocker->{pid}");
+$manual->{replace}{20738} = $blocker->{pid};
+like($manual->run('paxosctl activity'), qr/^db3 +$blocker->{pid} .*idle in transaction.*\n\+- db1 +$migration->{pid} .*ADD note/m, 'the blocker is above the migration');
+is($migration->answer, '', 'which goes on once that has been ended');
+$_->close for $blocker, $migration;
+
 # ---- routine ----
 $manual->run($_) for 'paxosctl renew', 'paxos_truncate_log', 'paxosctl config', 'paxosctl transfer';
 is($db3->sql('SELECT role FROM paxos.status'), 'leader', 'db3 leads');

@@ -52,7 +52,7 @@ for (split /\n/, $n->sql(<<~"END"))
 	    (SELECT string_agg(p.proargnames[i] || ' ' || format_type(p.proallargtypes[i], NULL), ',' ORDER BY i)
 	     FROM generate_subscripts(p.proargmodes, 1) i WHERE p.proargmodes[i] = 'o')
 	FROM pg_proc p WHERE p.pronamespace = 'public'::regnamespace AND p.oid IN (SELECT d.objid FROM $members = 'pg_proc'::regclass)
-	    AND NOT (p.proargnames[1] = 'member' AND p.proargtypes[0] = 'int'::regtype) IS TRUE    -- described with the form that takes text
+	    AND NOT (p.proargnames[1] IN ('member', 'node') AND p.proargtypes[0] = 'int'::regtype) IS TRUE    -- described with the form that takes text
 	END
 {
 	my ($name, $everybody, $kind, $call, $result, $out) = split /\|/;
@@ -83,6 +83,7 @@ for (split /\n/, $n->sql(<<~"END"))
 my %heading = (paxos_result => 'paxos_result', kv => 'Keys and values');
 for my $name (sort grep { $relation{$_}{users} } keys %relation)
 {
+	$relation{$name}{columns} =~ s/^datid .*^backend_type text\n//ms if $name eq 'stat_activity';    # PostgreSQL describes its own
 	is(columns($section{ $heading{$name} // "paxos.$name" }), $relation{$name}{columns}, "$name: its columns");
 }
 is(join("\n", grep { !$relation{s/^paxos\.//r} } grep { /^paxos\./ } keys %part), '', 'no view is there that does not exist');

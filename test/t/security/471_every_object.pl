@@ -23,7 +23,7 @@ decide closed => qw(
 # The same, and for members of paxos_peer.
 decide peers => qw(
   paxos_add_member paxos_remove_member add_member remove_member claim_any_invitation close_invitation drain health member_conninfos role_definitions
-  accept accept_slots await_transactions caught_up check_conversion check_extensions check_function check_roles check_statement compare_digests compare_extension_tables compare_not_null lock_table unlock_tables
+  accept accept_slots act_for await_transactions caught_up check_conversion check_extensions check_function check_roles check_statement compare_digests compare_extension_tables compare_not_null lock_table unlock_tables
   configure create_extension deliver_messages describe_roles fetch form_begin form_contents form_identity form_lock form_probe form_reach
   form_record form_unlock forward forward_batches greet hand_over introduce is_instance join_record pre_vote
   prepare readmit sequence_next snapshot_objects snapshot_open snapshot_parts snapshot_read transfer try_statement verified
@@ -68,9 +68,10 @@ decide guarded => keys %guarded;
 my %open = (
 	(map { $_ => '' } qw(
 	  paxos_barrier paxos_database_is_replicated paxos_health paxos_session_token paxos_snapshot_position find_unportable_definitions
-	  conversion_status lock_wait_status member_reports member_status more_node_stats node_alarms node_latencies node_stats node_status parallel_apply_status row_lock_manager session_waits snapshot_status)),
+	  activity_reports conversion_status lock_wait_status member_reports member_status more_node_stats node_alarms node_latencies node_stats node_status parallel_apply_status row_lock_manager session_waits snapshot_status)),
 	paxos_holds => ':token',
 	paxos_is_blocked => '1',
+	(map { $_ => '1, 1' } qw(paxos_cancel_backend paxos_terminate_backend)),
 	paxos_outcome => q{'00000000-0000-0000-0000-000000000001'},
 	advisory_lock => q{1, 'pg_advisory_lock(bigint)'::regprocedure},
 	advisory_lock_pair => q{1, 1, 'pg_advisory_lock(int, int)'::regprocedure},
@@ -99,7 +100,7 @@ decide hidden => qw(
   notification ordered_sequence recorded replicated replicated_database replicated_subscription replicated_subscription_state request sequence_range
   session sessions set_part setting subscription verification window zone_files);
 decide readable => qw(
-  activity alarms changes_kept cluster conversion_progress large_object latencies lock_waits members object objects parallel_apply replicated_role snapshot_progress stats status tables
+  activity alarms changes_kept cluster conversion_progress large_object latencies lock_waits members object objects parallel_apply replicated_role snapshot_progress stat_activity stats status tables
   unportable_definitions);
 decide empty => qw(subscriptions);
 
@@ -261,7 +262,7 @@ is($n->sql("SELECT string_agg(proname, ' ' ORDER BY proname) FROM pg_proc o $mem
 	'claim_any_invitation claim_invitation close_invitation form_contents redeem_invitation role_definitions snapshot_objects snapshot_open snapshot_parts snapshot_read',
 	'no other function is SECURITY DEFINER');
 is($n->sql("SELECT string_agg(proname, ' ' ORDER BY proname) FROM (SELECT proname FROM pg_proc o $members GROUP BY 1 HAVING count(*) > 1) f"),
-	'emit_message paxos_alter_member paxos_demote_member paxos_promote_member paxos_remove_member paxos_transfer_leadership', 'no other overload has inherited a decision');
+	'emit_message paxos_alter_member paxos_cancel_backend paxos_demote_member paxos_promote_member paxos_remove_member paxos_terminate_backend paxos_transfer_leadership', 'no other overload has inherited a decision');
 is(join(' ', grep { !$seen{$_} } sort keys %decision), '', 'every decision is about an object that exists');
 is($n->sql("SELECT v, paxos_holds($token) FROM secret"), "$secret|t", 'nothing has been changed');
 

@@ -103,6 +103,8 @@ for my $n_new (1, 2)
 	}
 	my $rows = $c->same_everywhere($ROWS, "$name: all write, and hold the same");
 	like($rows, qr/beside\.hall/, 'with rows');
+	$_->poll_sql('SELECT count(DISTINCT node) FROM paxos.stat_activity WHERE backend_start < now()', 3) for $first, $last;
+	pass('each sees the sessions of the other');
 
 	# What only the newer one knows.
 	$last->fails('CREATE TABLE t (id int PRIMARY KEY) USING paxos', '55000', qr/cannot run DDL on a node with PostgreSQL $newest while a member runs PostgreSQL $oldest/, "$name: no definition from $newest");
