@@ -22,7 +22,7 @@
  * So only origins judge, and a judgement may depend on the local state of a node, such as which roles are superusers.
  * Which users there are, and what they need, depends on replicated state alone.
  *
- * State: the users that this transaction has checked.
+ * State: the users that this transaction has checked; and tables that have none, until their invalidation.
  */
 #include "postgres.h"
 
@@ -55,6 +55,8 @@
 #include "base/address_list.h"
 #include "base/catalog_scan.h"
 #include "base/compat.h"
+#include "base/invalidation.h"
+#include "base/once.h"
 #include "base/subtransaction.h"
 #include "ddl/bindings/reparse.h"
 #include "ddl/bindings/resolution.h"
@@ -77,6 +79,10 @@ bool paxos_code_keeps_calls = false;
 
 static List *checked = NIL; /* their states, in TopTransactionContext */
 static LocalTransactionId checked_in = InvalidLocalTransactionId;
+
+/* Tables whose indexes and partition keys have only built-in code, each at the place that its OID gives. */
+static Oid without_code[1024];
+static uint64 n_invalidations = 0;
 
 /* ------------------------------------------------------------------
  * What a user needs
@@ -638,19 +644,60 @@ paxos_code_users(void)
 	return users;
 }
 
+static void
+forget_without_code(Datum arg, Oid relid)
+{
+	if (OidIsValid(relid))
+		without_code[relid % lengthof(without_code)] = InvalidOid;
+	else
+		memset(without_code, 0, sizeof(without_code));
+	n_invalidations++;
+}
+
+/* Whether it is replicated can change without an invalidation of the table.  Built-in code has no dependencies. */
+static bool
+depends_on_any_code(Oid relid)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_dependencies_of(&(ObjectAddress){RelationRelationId, relid, 0}))
+	{
+		const FormData_pg_depend *d = lfirst(lc);
+
+		for (int i = 0; i < lengthof(code_classes) && d->objsubid == 0; i++)
+		{
+			if (d->refclassid == code_classes[i])
+				return true;
+		}
+	}
+	return false;
+}
+
 bool
 paxos_rows_need_code(Oid relid, bool installed)
 {
-	List *relations = get_rel_relispartition(relid) ? get_partition_ancestors(relid) : NIL;
+	Oid *known = &without_code[relid % lengthof(without_code)];
+	uint64 invalidations = n_invalidations;
+	bool has_any = false;
+	List *relations;
 	ListCell *lc;
 
+	if (*known == relid)
+		return false;
+	PAXOS_ONCE(paxos_register_relcache_callback(forget_without_code));
+	relations = get_rel_relispartition(relid) ? get_partition_ancestors(relid) : NIL;
 	foreach (lc, indexes_of(relid))
 		relations = lappend_oid(relations, ((Form_pg_index) lfirst_form(lc))->indexrelid);
 	foreach (lc, relations)
 	{
+		if (!depends_on_any_code(lfirst_oid(lc)))
+			continue;
 		if (paxos_code_of(RelationRelationId, lfirst_oid(lc), installed) != NIL)
 			return true;
+		has_any = true;
 	}
+	if (!has_any && invalidations == n_invalidations)
+		*known = relid;
 	return false;
 }
 
