@@ -27,6 +27,7 @@
 
 #include "apply/new_rows.h"
 #include "apply/store.h"
+#include "apply/write_set.h"
 #include "base/compat.h"
 
 /* So many fill several pages; more save no more. */
@@ -132,6 +133,7 @@ paxos_new_rows_store(PaxosApply *apply, PaxosApplyTable *t)
 	insert_rows(t, new);
 	for (int i = 0; i < new->n; i++)
 	{
+		paxos_apply_before_row(NULL, 0);
 		ResetPerTupleExprContext(apply->estate);
 		paxos_apply_index(apply, t, new->rows[i]);
 		ExecClearTuple(new->rows[i]);

@@ -329,6 +329,7 @@ want_rows(Work *w, const PaxosWriteSet *body)
 
 		if (t == NULL || t->pk != NULL || row->n_key == 0 || row->old_version != 0)
 			continue;
+		paxos_apply_before_row(body, i);
 		begin_row(w, t);
 		paxos_find_want(w->apply, t, row);
 	}
@@ -359,6 +360,7 @@ lock_rows(Work *w, const PaxosWriteSet *body)
 
 		if (t == NULL || row->what < PAXOS_ROW_LOCKED)
 			continue;
+		paxos_apply_before_row(body, i);
 		begin_row(w, t);
 
 		/* one that the transaction made itself is not there yet */
@@ -526,6 +528,7 @@ first_pass(Work *w, const PaxosWriteSet *body)
 			note(w, NOTHING, NULL);
 			continue;
 		}
+		paxos_apply_before_row(body, i);
 		if ((body->tables[row->table].hold & PAXOS_TABLE_IN_ORDER) != 0)
 		{
 			change_in_order(w, t, row);
@@ -573,6 +576,7 @@ later_pass(Work *w, const PaxosWriteSet *body, Size at, bool updates)
 
 		if ((action == UPDATE_ROW) != updates)
 			continue;
+		paxos_apply_before_row(body, (int) (note.row - at));
 		begin_row(w, t);
 		if (updates && !find_row(t, row))
 			elog(ERROR, "a row of a write set vanished");

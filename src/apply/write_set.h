@@ -22,6 +22,9 @@ extern void paxos_apply_truncate(const PaxosWriteSet *set, const uint64 *changed
 extern void paxos_apply_set(PaxosApply *apply, const PaxosReplicated *r, px_node origin,
 							const PaxosWriteSet *set, const uint64 *changed, int n_changed);
 
+/* Is told of each row before it is applied; with NULL, of a new row of that body before it is indexed (hooks/write_sets.c). */
+extern void (*const paxos_apply_before_row)(const PaxosWriteSet *body, int row);
+
 /* If not NULL, receives the number of each part whose rows are applied. */
 extern pg_atomic_uint32 *paxos_apply_progress;
 

@@ -110,6 +110,7 @@ paxos_shmem_startup(void)
 		s->notifier_procno = -1;
 		pg_atomic_init_u32(&s->proposer_gathers, 0);
 		pg_atomic_init_u32(&s->learner_gathers, 0);
+		pg_atomic_init_u32(&s->learner_reads, 0);
 		pg_atomic_init_u64(&s->used_at, 0);
 		pg_atomic_init_u32(&s->library, PAXOS_LIBRARY_UNKNOWN);
 		pg_atomic_init_u32(&s->becoming, 1);

@@ -354,7 +354,8 @@ typedef struct PaxosShared
 	 * paxos_wake_learner_for_chosen().
 	 */
 	pg_atomic_uint32 learner_gathers;
-	pg_atomic_uint64 used_at; /* base/idle_node.c */
+	pg_atomic_uint32 learner_reads; /* a hint for sessions (prefetch/look.h) */
+	pg_atomic_uint64 used_at;       /* base/idle_node.c */
 	px_slot applied;
 	px_slot durable; /* applied and flushed */
 	uint64 digest;

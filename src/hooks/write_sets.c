@@ -8,6 +8,7 @@
  */
 #include "postgres.h"
 
+#include "apply/write_set.h"
 #include "convert/access_method.h"
 #include "ddl/origin/referred.h"
 #include "feed/capture.h"
@@ -22,6 +23,7 @@
 #include "notify/apply.h"
 #include "notify/capture.h"
 #include "notify/commit_lock.h"
+#include "prefetch/learner.h"
 #include "replicated/set_feature.h"
 #include "row_locks/transaction.h"
 #include "sequences/calls.h"
@@ -73,3 +75,6 @@ const PaxosSetFeature paxos_set_features[] = {
 
 const PaxosSetFeature *const paxos_set_features_end =
 	paxos_set_features + lengthof(paxos_set_features);
+
+/* Not in the table, which would be searched for every row. */
+void (*const paxos_apply_before_row)(const PaxosWriteSet *body, int row) = paxos_prefetch_set_row;

@@ -61,6 +61,7 @@
 #include "keyed/cost_limit.h"
 #include "keyed/keyed_row.h"
 #include "leases/lock_queue.h"
+#include "prefetch/learner.h"
 #include "tables/normalize.h"
 #include "tables/parsed_text.h"
 #include "tables/table.h"
@@ -489,6 +490,7 @@ apply_keyed(PaxosApply *apply, const PaxosKeyedOp *op, bool want_previous,
 
 	memset(result, 0, sizeof(*result));
 	result->table_id = op->table_id;
+	paxos_prefetch_op();
 	paxos_expressions_begin();
 	if (!apply->in_list)
 		begin_command(apply);

@@ -22,6 +22,7 @@
 #include "keyed/row_lock.h"
 #include "keyed/submit.h"
 #include "leases/advisory_fence.h"
+#include "prefetch/session.h"
 #include "replicated/held.h"
 #include "row_locks/transaction.h"
 #include "session/command_lock.h"
@@ -130,6 +131,8 @@ submit(const PaxosCommand *command, bool urgent, PaxosCommandResult *result)
 	paxos_cancel_resume();
 	if ((!urgent && !plan_may_stand(&fenced, result)) || !privileges_stand(command, result))
 		return 0;
+	if (!urgent)
+		paxos_prefetch_before_sending(command);
 	locks = paxos_keyed_lock(command);
 	fenced.lease = paxos_advisory_lease;
 	bytes = paxos_command_encode(&fenced, &len);

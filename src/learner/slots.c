@@ -71,6 +71,7 @@
 #include "learner/temporary.h"
 #include "logical/decoding.h"
 #include "parallel_apply/leader.h"
+#include "prefetch/learner.h"
 #include "replicated/closed.h"
 #include "replicated/database.h"
 #include "replicated/held.h"
@@ -229,6 +230,7 @@ apply_transaction(px_slot first, px_slot last, bool careful, px_value_view *judg
 	replicated = paxos_replicated_open();
 	paxos_window_begin();
 	paxos_part_begin();
+	paxos_prefetch_begin();
 
 	for (px_slot slot = first; slot <= last; slot++)
 	{
@@ -248,6 +250,7 @@ apply_transaction(px_slot first, px_slot last, bool careful, px_value_view *judg
 			}
 			break;
 		}
+		paxos_prefetch_slot(slot, &view);
 		paxos_execute_value(slot, &view, careful);
 		bytes += entry.value.len;
 		if (slot < last)
@@ -260,7 +263,10 @@ apply_transaction(px_slot first, px_slot last, bool careful, px_value_view *judg
 		/* Its consumer is to see the transactions one by one. */
 		if (slot < last && paxos_decoding_has_slot())
 			break;
+		if (slot < last && paxos_prefetch_is_under_way(slot + 1))
+			break;
 	}
+	paxos_prefetch_end();
 	paxos_execute_end();
 	if (outcome->slots > 0 && !judging)
 		paxos_window_save(&working);
