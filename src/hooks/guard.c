@@ -96,8 +96,7 @@
 #include "roles/origin.h"
 #include "roles/other_database.h"
 #include "sequences/serial.h"
-#include "table_locks/statement.h"
-#include "table_locks/table_lock.h"
+#include "table_locks/rebuild.h"
 #include "tables/locked.h"
 #include "tables/object.h"
 #include "tables/own_triggers.h"
@@ -295,6 +294,18 @@ show_to_others(const PaxosUtility *done)
 	AtEOXact_GUC(true, nest_level);
 }
 
+static void
+run_local_statement(PaxosUtility *u)
+{
+	const Node *parse = u->pstmt->utilityStmt;
+
+	/* Replicated rows are committed asynchronously.  VACUUM cannot mark them all-visible until that is flushed. */
+	if (IsA(parse, VacuumStmt) && !RecoveryInProgress())
+		XLogFlush(GetLastImportantRecPtr() + 1);
+	paxos_local_statement = true;
+	paxos_local_alter_run(u, IsA(parse, ReindexStmt) ? paxos_reindex_run : paxos_utility_next);
+}
+
 /* A statement that is not about a replicated role or object. */
 static void
 run_remaining(PaxosUtility *u)
@@ -315,15 +326,7 @@ run_remaining(PaxosUtility *u)
 					 : errdetail(
 						   "Locking rows of a table without a primary key counts as a change.")));
 
-		paxos_lock_for_maintenance(parse, u->context == PROCESS_UTILITY_TOPLEVEL);
-
-		/* Replicated rows are committed asynchronously.  VACUUM cannot mark them all-visible until that is flushed. */
-		if (IsA(parse, VacuumStmt) && !RecoveryInProgress())
-			XLogFlush(GetLastImportantRecPtr() + 1);
-		paxos_local_statement = true;
-		paxos_local_alter_run(u, IsA(parse, ReindexStmt) ? paxos_reindex_run : paxos_utility_next);
-		if (IsA(parse, VacuumStmt))
-			paxos_vacuum_has_ended();
+		paxos_maintenance_run(u, run_local_statement);
 		return;
 	}
 	if (paxos_handle_statement(u))

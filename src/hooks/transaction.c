@@ -62,6 +62,7 @@
 #include "snapshot/send.h"
 #include "table_locks/bypass.h"
 #include "table_locks/proxy.h"
+#include "table_locks/rebuild.h"
 #include "table_locks/table_lock.h"
 #include "writeset/beside.h"
 #include "writeset/cancel.h"
@@ -237,6 +238,7 @@ after_locks(bool committed, bool top_level)
 	{
 		paxos_parallel_worker_after_locks();
 		paxos_table_locks_after_locks(committed);
+		paxos_rebuild_after_locks();
 		paxos_commit_after_locks(committed);
 	}
 	else if (!committed)

@@ -16,7 +16,8 @@
  * would never find a busy table so, however many are ended.)  Sessions that wait for the log hold no
  * lock on a consensus table (session/queue.h), so none of them is hit.  What cannot
  * be ended, a prepared transaction, makes an error of the surroundings: the slot
- * is tried again, with an alarm.  The sender of a snapshot is waited for (session/sender_locks.c).
+ * is tried again, with an alarm.  The sender of a snapshot is waited for (session/sender_locks.c), and so is
+ * maintenance on a drained node (table_locks/rebuild.c).
  *
  * The learner and parallel apply workers call this, and session/unblock.c on the learner's behalf.  No state.
  */
@@ -107,6 +108,7 @@ paxos_yield_nap(PaxosPatience *p)
 #define YIELD_GIVE_UP_MS 10000
 
 #define BRIEF_QUEUE_MS 10
+#define REBUILD_QUEUE_MS 500
 
 /* Does the request wait for a mode that this other process holds? */
 static bool
@@ -122,6 +124,41 @@ waits_for(const LockData *data, const LockInstanceData *request, int pid)
 			return true;
 	}
 	return false;
+}
+
+/* One with a write set, or with a request that the waiter blocks, can be waiting for the waiter. */
+static bool
+is_awaited_rebuild(const LockData *data, int pid, int waiter)
+{
+	const PGPROC *proc = BackendPidGetProc(pid);
+
+	if (proc == NULL || !paxos_bypass_is_rebuilding(proc) || paxos_doomed_is_registered(proc))
+		return false;
+	for (int i = 0; i < data->nelements; i++)
+	{
+		if (data->locks[i].leaderPid == pid && waits_for(data, &data->locks[i], waiter))
+			return false;
+	}
+	return true;
+}
+
+static bool
+rebuild_blocks(const LOCKTAG *tag, LOCKMODE mode)
+{
+	LOCKMASK conflicts = GetLockTagsMethodTable(tag)->conflictTab[mode];
+	bool blocks = false;
+	LockData *data;
+
+	if (!paxos_bypass_has_rebuild())
+		return false;
+	data = GetLockStatusData();
+	for (int i = 0; i < data->nelements && !blocks; i++)
+		blocks = memcmp(&data->locks[i].locktag, tag, sizeof(LOCKTAG)) == 0 &&
+				 (data->locks[i].holdMask & conflicts) != 0 &&
+				 is_awaited_rebuild(data, data->locks[i].leaderPid, MyProcPid);
+	pfree(data->locks);
+	pfree(data);
+	return blocks;
 }
 
 /*
@@ -164,7 +201,8 @@ signal_in_the_way(int waiter, const LOCKTAG *tag, LOCKMODE mode, TransactionId x
 			if ((held->holdMask & LOCKBIT_ON(m)) != 0 || held->waitLockMode == m)
 				conflicts = DoLockModesConflict(m, mode);
 		}
-		if (!conflicts || paxos_sender_gives_way(data, held))
+		if (!conflicts || paxos_sender_gives_way(data, held) ||
+			is_awaited_rebuild(data, held->leaderPid, waiter))
 			continue;
 
 		/* a parallel worker's leader is the one to tell */
@@ -258,6 +296,18 @@ paxos_lock_in_time(const LOCKTAG *tag, LOCKMODE mode, int ms)
 }
 
 /*
+ * Returns whether the lock has come.  Each stay in the queue costs a subtransaction and an error, so they are long.  A parallel
+ * apply worker gives up, because its origin waits for it.
+ */
+static bool
+await_rebuild(const LOCKTAG *tag, LOCKMODE mode)
+{
+	if (paxos_yield_spares != NULL)
+		ereport(ERROR, (errcode(ERRCODE_LOCK_NOT_AVAILABLE), errmsg("a table is being rebuilt")));
+	return paxos_lock_in_time(tag, mode, REBUILD_QUEUE_MS);
+}
+
+/*
  * Obtain the lock 'mode' of a relation or other object or, when the tag is a transaction's,
  * see it end, ending whoever stands in the way.
  *
@@ -289,6 +339,13 @@ clear_the_way(LOCKTAG tag, LOCKMODE mode, TransactionId xid)
 			break;
 		if (paxos_sender_blocks(&tag, mode))
 		{
+			began = GetCurrentTimestamp();
+			continue;
+		}
+		if (object && rebuild_blocks(&tag, mode))
+		{
+			if (await_rebuild(&tag, mode))
+				break;
 			began = GetCurrentTimestamp();
 			continue;
 		}

@@ -76,6 +76,8 @@ typedef struct Entry
 	bool applies;        /* a parallel apply worker: it shares locks as the learner does */
 	bool admits_readers; /* of either: it shares the lock that it requests with readers, too */
 
+	bool rebuilds; /* the learner waits for it (table_locks/rebuild.c) */
+
 	/* of a session that tries DDL: it shares its locks for rows, except on these relations */
 	bool tries;
 	int n_kept;
@@ -164,6 +166,7 @@ clear_entry(int code, Datum arg)
 {
 	Entry *e = &bypass->entries[PaxosMyProcNumber()];
 
+	e->rebuilds = false;
 	paxos_bypass_end();
 	e->pid = 0;
 	e->applies = false;
@@ -242,7 +245,35 @@ paxos_bypass_end(void)
 	e->at_arbiter = false;
 	e->admits_readers = false;
 	e->tries = false;
-	set_active(e, false);
+	set_active(e, e->rebuilds);
+}
+
+void
+paxos_bypass_rebuilding(bool rebuilds)
+{
+	Entry *e = my_entry();
+
+	e->rebuilds = rebuilds;
+	set_active(e, rebuilds);
+}
+
+bool
+paxos_bypass_is_rebuilding(const PGPROC *proc)
+{
+	const Entry *e = entry_of(proc);
+
+	return e != NULL && e->rebuilds;
+}
+
+bool
+paxos_bypass_has_rebuild(void)
+{
+	for (int i = 0; i < MaxBackends && paxos_bypass_in_use(); i++)
+	{
+		if (bypass->entries[i].rebuilds)
+			return true;
+	}
+	return false;
 }
 
 /*

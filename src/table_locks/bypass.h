@@ -31,6 +31,11 @@ extern void paxos_bypass_trial(const List *kept, bool keeps_all);
 /* Ends any of the last three states.  The learner may still share a lock that it got meanwhile. */
 extern void paxos_bypass_end(void);
 
+/* The session rebuilds tables on a drained node.  The learner gets ahead of its requests, and waits for its locks. */
+extern void paxos_bypass_rebuilding(bool rebuilds);
+extern bool paxos_bypass_is_rebuilding(const PGPROC *proc);
+extern bool paxos_bypass_has_rebuild(void);
+
 /* Why a wait for a lock was interrupted. */
 typedef enum PaxosLockInterrupt
 {

@@ -213,6 +213,10 @@ paxos_sql_lock_table(PG_FUNCTION_ARGS)
 	if (target < PAXOS_TARGET_TABLE || target > PAXOS_TARGET_OBJECT)
 		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 						errmsg("unrecognized lock target: %d", target)));
+
+	/* The sender would block the table on all other nodes until the rebuild has ended. */
+	if (target == PAXOS_TARGET_TABLE && paxos_bypass_has_rebuild())
+		PG_RETURN_INT32(PAXOS_LOCK_NO_TABLE);
 	if (paxos_witness || (target != PAXOS_TARGET_OBJECT && !paxos_is_lockable(id)))
 		PG_RETURN_INT32(PAXOS_LOCK_NO_TABLE);
 	paxos_bypass_proxy(origin, last_request, true);

@@ -235,19 +235,30 @@ has_option(List *options, const char *name)
 	return value;
 }
 
+bool
+paxos_is_rebuild(const Node *stmt)
+{
+	if (IsA(stmt, ReindexStmt))
+		return !has_option(((const ReindexStmt *) stmt)->params, "concurrently");
+	if (IsA(stmt, VacuumStmt))
+		return ((const VacuumStmt *) stmt)->is_vacuumcmd &&
+			   has_option(((const VacuumStmt *) stmt)->options, "full");
+	return IsA(stmt, ClusterStmt);
+}
+
 /* The one table or index that the statement rewrites while it blocks writers, or NULL. */
 static const RangeVar *
 rebuilt_relation(const Node *stmt)
 {
 	const VacuumStmt *vacuum = (const VacuumStmt *) stmt;
-	const ReindexStmt *reindex = (const ReindexStmt *) stmt;
 
+	if (!paxos_is_rebuild(stmt))
+		return NULL;
 	if (IsA(stmt, ClusterStmt))
 		return ((const ClusterStmt *) stmt)->relation;
-	if (IsA(stmt, ReindexStmt) && !has_option(reindex->params, "concurrently"))
-		return reindex->relation;
-	if (IsA(stmt, VacuumStmt) && vacuum->is_vacuumcmd && list_length(vacuum->rels) == 1 &&
-		has_option(vacuum->options, "full") && !has_option(vacuum->options, "skip_locked"))
+	if (IsA(stmt, ReindexStmt))
+		return ((const ReindexStmt *) stmt)->relation;
+	if (list_length(vacuum->rels) == 1 && !has_option(vacuum->options, "skip_locked"))
 		return linitial_node(VacuumRelation, vacuum->rels)->relation;
 	return NULL;
 }

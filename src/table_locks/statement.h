@@ -11,6 +11,9 @@
 extern void paxos_lock_for_lock_table(const LockStmt *stmt, bool top_level);
 extern void paxos_lock_for_truncate(const TruncateStmt *stmt);
 
+/* Is it VACUUM FULL, CLUSTER, or REINDEX without CONCURRENTLY? */
+extern bool paxos_is_rebuild(const Node *stmt);
+
 /* For VACUUM FULL, CLUSTER and REINDEX of one table or index.  Other statements are ignored. */
 extern void paxos_lock_for_maintenance(const Node *stmt, bool top_level);
 

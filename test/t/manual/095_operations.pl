@@ -49,7 +49,7 @@ $_->close for $blocker, $migration;
 # ---- routine ----
 $manual->run($_) for 'paxosctl renew', 'paxos_truncate_log', 'paxosctl config', 'paxosctl transfer';
 is($db3->sql('SELECT role FROM paxos.status'), 'leader', 'db3 leads');
-$manual->run($_) for 'paxosctl restart', 'paxosctl drain';
+$manual->run($_) for 'paxosctl restart', "paxosctl drain\npaxosctl undrain", 'VACUUM FULL';
 is_member($db3, 'restarted');
 
 # ---- upgrades to the same versions; test/t/upgrade has different ones ----
