@@ -417,6 +417,11 @@ paxos_detach_database(PG_FUNCTION_ARGS)
 		ereport(ERROR, (errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
 						errmsg("paxos_detach_database() cannot run inside a transaction block"),
 						errhint("Call it as a single statement, without BEGIN.")));
+
+	/* "paxosctl open" allows no workers, because they would speak to the cluster. */
+	paxos_require_right_place();
+	if (max_worker_processes == 0)
+		(void) paxos_node_load();
 	if (own_membership() == PAXOS_MEMBER && !force)
 	{
 		if (list_length(paxos_node_members()) > 1)
@@ -447,11 +452,13 @@ require_own_address(const char *conninfo)
 
 	/* If there is no answer, the member that takes this server in will say so. */
 	if (is_this != NULL && strcmp(is_this, "f") == 0)
-		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("this node's connection string leads to another server"),
-						errdetail("It is \"%s\".", conninfo),
-						errhint("Pass the connection string of this server: CALL "
-								"paxos_rejoin('host=... dbname=...').")));
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("this node's connection string leads to another server"),
+				 errdetail("It is \"%s\".", conninfo),
+				 errhint("To read a copy of that server, stop the copy and run \"paxosctl open "
+						 "--copied\".  To drop its tables and add it, pass its own "
+						 "connection string: CALL paxos_rejoin('host=... dbname=...').")));
 }
 
 static bool

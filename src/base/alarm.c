@@ -42,7 +42,8 @@ static const struct
 							   "Set fsync and full_page_writes to on and restart the server."},
 	[PAXOS_ALARM_AMNESIA] =
 		{"amnesia",
-		 "Run CALL paxos_rejoin() on this node to join again as a new node.  If only the "
+		 "To read a restored backup, stop it and run \"paxosctl open --copied\".  "
+		 "Otherwise run CALL paxos_rejoin() on this node, which drops its tables and joins as a new node.  If only the "
 		 "journal file is missing, stop the server and put the file back instead.  If a "
 		 "majority of the voters is quarantined, call paxos_recover_from_majority_loss().  Call "
 		 "paxos_trust_node(true) only if you are certain that the node has the files it last "

@@ -44,12 +44,12 @@ is_own_worker(void)
 		   strcmp(MyBgworkerEntry->bgw_library_name, PAXOS_EXTENSION) == 0;
 }
 
-/* PostgreSQL starts none on a standby, in single-user mode, and for pg_upgrade. */
+/* PostgreSQL starts none on a standby, in single-user mode, for pg_upgrade, and for "paxosctl open". */
 static bool
 workers_will_come(void)
 {
 	return IsUnderPostmaster && !IsBinaryUpgrade && !RecoveryInProgress() &&
-		   get_database_oid(paxos_database, true) == MyDatabaseId;
+		   max_worker_processes > 0 && get_database_oid(paxos_database, true) == MyDatabaseId;
 }
 
 void

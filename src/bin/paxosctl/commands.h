@@ -13,6 +13,7 @@ extern void command_init(void);
 extern void command_invite(void);
 extern void command_join(void);
 extern void command_leave(void);
+extern void command_open(void);
 extern void command_probe(void);
 extern void command_recover(void);
 extern void command_rejoin(void);

@@ -14,6 +14,7 @@
 #include "fixes.h"
 #include "local_tables.h"
 #include "restart.h"
+#include "open.h"
 #include "server.h"
 
 /* Those that raise the alarm "fsync off" unless they have their default values. */
@@ -457,6 +458,12 @@ another_can_write(const Cluster *cluster, const Member *member)
 static void
 suggest_for_amnesia(const Cluster *cluster, const Member *member)
 {
+	if (is_copy_beside_original(member))
+	{
+		suggest(FIX, "on this copy, to make it an ordinary server that keeps its tables",
+				(ShellCommand){NULL, open_command()});
+		return;
+	}
 	if (another_can_write(cluster, member))
 	{
 		suggest(FIX, "to drop its consensus tables and load them from another member",

@@ -8,6 +8,7 @@
 #include "cluster.h"
 #include "commands.h"
 #include "drain.h"
+#include "open.h"
 #include "options.h"
 #include "plan.h"
 #include "prepare.h"
@@ -123,6 +124,9 @@ plan_leave(const char *state)
 	const Member *self = equal(state, "removed") ? NULL : own_member(cluster);
 	const char *why = self != NULL ? why_not_removable(cluster, self) : NULL;
 
+	if (!options.force && is_copy_beside_original(self))
+		fail(EXIT_ERROR, NULL, open_hint("With --force, this command drops its consensus tables."),
+			 "another server runs at this member's address");
 	if (why != NULL && !options.force)
 		fail_not_removable(why);
 	if (self != NULL && why == NULL)
@@ -202,6 +206,10 @@ command_rejoin(void)
 
 	open_cluster_database();
 	state = node_state();
+	if (equal(state, "fenced") && is_copy_beside_original(own_member(read_cluster())))
+		fail(EXIT_ERROR, NULL,
+			 open_hint("A new member needs an empty server, and \"paxosctl join\"."),
+			 "another server runs at this member's address");
 	if (equal(state, "fenced") || equal(state, "removed"))
 		plan_add(rejoin_step, NULL,
 				 "drop the consensus tables of database \"%s\", and join again as a new node",

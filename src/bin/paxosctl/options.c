@@ -73,6 +73,8 @@ static const Command commands[] = {
 	{"recover", command_recover, NULL, "make a survivor or a restored backup a new cluster",
 	 "  paxosctl recover              # shows what would be kept\n"
 	 "  paxosctl recover --accept-loss --dbname app --address db4.example.org --restart\n"},
+	{"open", command_open, "DIRECTORY", "start a restored backup as an ordinary server",
+	 "  paxosctl open /backup/copy && psql -h /backup/copy app\n"},
 	{"transfer", command_transfer, "[MEMBER]", "make another member the leader",
 	 "  paxosctl transfer db2\n"
 	 "  paxosctl transfer             # to the most up-to-date member\n"},
@@ -138,11 +140,13 @@ static const Option option_table[] = {
 	{"no-vote", NULL, "invite", "invite a non-voting member", .flag = &options.no_vote},
 	{"force", NULL, "remove restart drain leave", "even if a majority of the other voters is down",
 	 .flag = &options.force},
+	{"copied", NULL, "open", "accept a copy that is not a fresh base backup",
+	 .flag = &options.copied},
 	{"init-command", "PROGRAM", "run", "initializes an empty volume (default: initdb)",
 	 .text = &options.init_command},
 	{"watch", NULL, "status", "repeat every two seconds", .flag = &options.watch, .letter = 'w'},
 	{"dry-run", NULL,
-	 "init invite join config restart drain undrain replace remove leave rejoin recover transfer renew",
+	 "init invite join config restart drain undrain replace remove leave rejoin recover open transfer renew",
 	 "show the changes, but do not make them", .flag = &options.dry_run, .letter = 'n'},
 	{"pgdata", "DIRECTORY", NULL, "the server's data directory", .text = &options.pgdata,
 	 .letter = 'D'},
@@ -371,7 +375,8 @@ parse_command_line(int argc, char **argv)
 	else if (optind < argc || (options.argument != NULL && command->argument == NULL))
 		usage_error(command, "too many arguments");
 	if (options.argument == NULL && command->argument != NULL && command->argument[0] != '[')
-		usage_error(command, "no member specified");
+		usage_error(command, command->function == command_open ? "no directory specified"
+															   : "no member specified");
 	if (options.restart_command != NULL)
 		options.restart = true;
 	return command->function;

@@ -10,7 +10,7 @@
 /* Strings are NULL if the option was not given.  Durations are in seconds. */
 typedef struct Options
 {
-	const char *argument;    /* a member, or the token */
+	const char *argument;    /* a member, a directory, or the token */
 	char **server_arguments; /* of "run"; the last is NULL */
 	char **operands;         /* of "config", after its action; the last is NULL */
 
@@ -35,6 +35,7 @@ typedef struct Options
 	long valid_for;
 
 	bool accept_loss;
+	bool copied;
 	bool dry_run;
 	bool force;
 	bool json;

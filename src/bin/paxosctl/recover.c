@@ -13,6 +13,7 @@
 #include "certificate.h"
 #include "cluster.h"
 #include "commands.h"
+#include "open.h"
 #include "options.h"
 #include "plan.h"
 #include "prepare.h"
@@ -53,10 +54,13 @@ check_majority_is_lost(const Cluster *cluster)
 			proof = format("Its member at %s accepts writes.", m->address_text);
 	}
 	if (proof != NULL)
-		fail(EXIT_ERROR, proof,
-			 "To add a restored or quarantined server to it, run \"paxosctl rejoin\".  To give the "
-			 "cluster up, stop its other servers first.",
-			 "the cluster has a quorum");
+		fail(
+			EXIT_ERROR, proof,
+			is_copy_beside_original(own_member(cluster))
+				? open_hint("To give the cluster up, stop its servers first.")
+				: "To add a restored or quarantined server to it, run \"paxosctl rejoin\".  To give the "
+				  "cluster up, stop its other servers first.",
+			"the cluster has a quorum");
 }
 
 /* The function answers with an error, whose detail says what would be kept. */

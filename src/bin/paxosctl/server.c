@@ -79,7 +79,7 @@ named_data_directory(void)
 	return cluster != NULL ? debian_data_directory(cluster) : getenv("PGDATA");
 }
 
-static void
+void
 leave_root(const char *data_directory)
 {
 	const struct passwd *owner;

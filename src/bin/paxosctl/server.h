@@ -48,6 +48,8 @@ extern void locate_server(void);
 /* Connects to the server of the working directory with its node's certificate.  Keeps the connection if that fails. */
 extern bool try_as_node(const char *database);
 
+/* Root continues as the owner of the directory, or as postgres if that is NULL. */
+extern void leave_root(const char *data_directory);
 extern bool started_by_root(void);
 
 /* Both replace the connection.  The first keeps it, and sets *error, if it fails. */

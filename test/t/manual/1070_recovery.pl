@@ -11,13 +11,14 @@ my $c = empty_servers(4);
 my ($db1, $db2, $db3, $db4) = $c->nodes;
 $db4->stop;
 my $manual = PaxosPages->new($c, 'recovery');
-make_path($manual->{replace}{$_} = "$c->{dir}$_") for qw(/backup /archive);
+make_path("$c->{dir}/archive");
 $db2->conf("archive_mode = on\narchive_command = 'cp %p $c->{dir}/archive/%f'");
 spew($_, slurp($_) . "\nhost replication postgres 127.0.0.1/32 trust\n") for map { $_->datadir . '/pg_hba.conf' } $db1, $db2;
 $manual->install;
 
 $db1->sql(q{CREATE SCHEMA shop AUTHORIZATION web; CREATE TABLE shop.orders (id serial PRIMARY KEY, item text); CREATE INDEX by_item ON shop.orders (item);
-	INSERT INTO shop.orders (item) SELECT 'item ' || g FROM generate_series(1, 100) g; SELECT paxos_kv_put('colour', '"blue"')});
+	INSERT INTO shop.orders (item) SELECT 'item ' || g FROM generate_series(1, 100) g; SELECT paxos_kv_put('colour', '"blue"');
+	GRANT EXECUTE ON FUNCTION paxos_health TO web; GRANT SELECT ON paxos.kv TO web});
 my $contents = q{TABLE seat ORDER BY id; SELECT count(*), md5(string_agg(o::text, ',' ORDER BY id)) FROM shop.orders o; SELECT paxos_kv_get('colour');
 	SELECT pg_get_indexdef('shop.by_item'::regclass), relacl, rolpassword FROM pg_class, pg_authid WHERE relname = 'seat' AND rolname = 'web'};
 my $expected = $db1->sql($contents);
@@ -82,24 +83,19 @@ $db3->poll_sql('SELECT count(*) = 0 FROM paxos.alarms');
 is_member($db3, 'resynchronized');
 
 # ---- a mistake is undone by point-in-time recovery ----
-$manual->run('pg_basebackup');
+# 1343_pgbackrest.pl uses pgBackRest, whose Debian package does not know all versions of PostgreSQL.
+my $copy = $db2->copy('restored', sub { $db2->run('base backup', 'pg_basebackup', '-d', $db2->conninfo, '-D', $_[0]->datadir, qw(-c fast --no-sync)) });
 $db1->sql(q{INSERT INTO shop.orders (item) VALUES ('after the base backup')});
 $expected = $db2->sql($contents);
-$manual->{replace}{'2030-01-01 12:00:00+00'} = $db2->sql('SELECT now()');
+$copy->conf("restore_command = 'cp $c->{dir}/archive/%f %p'\nrecovery_target_time = '" . $db2->sql('SELECT now()') . "'");
+spew($copy->datadir . '/recovery.signal', '');
 $db2->sql('DELETE FROM shop.orders');
 my $segment = $db2->sql('SELECT pg_walfile_name(pg_switch_wal())');
 $db2->poll_sql("SELECT last_archived_wal >= '$segment' FROM pg_stat_archiver");
-
-# As a server of the cluster, the copy is stopped if the test fails.
-my $copy = bless { cluster => $c, number => 'copy', dir => "$c->{dir}/recovered" }, ref $db2;
-make_path($copy->{dir});
-symlink "$c->{dir}/backup/copy", $copy->datadir or die "symlink: $!\n";
-push @{ $c->{copies} }, $copy;
-$manual->run('recovery.signal');
-@$copy{qw(running pid)} = (1, $copy->postmaster_pid);
-$manual->await('pg_dump -h', qr/server stopped/, 'the copy is dumped');
-$copy->{running} = 0;
-rename "$c->{dir}/recovered.dump", "$c->{dir}/app.dump" or die "rename: $!\n";
+$copy->{running} = 1;
+ctl_ok($copy, [ 'open', $copy->datadir ], 'the backup is opened');
+$copy->run('dump', qw(pg_dump -Fc -U postgres -p 5432 -h), $copy->datadir, '-f', "$c->{dir}/app.dump", 'app');
+$copy->stop;
 $manual->run('pg_restore --clean');
 is_member($_, "db$_->{number} is back at that time") for $db1, $db2, $db3;
 
@@ -140,6 +136,12 @@ my $highest = $db1->sql('SELECT max(id) FROM shop.orders');
 cmp_ok($_->sql('INSERT INTO shop.orders DEFAULT VALUES RETURNING id'), '>', $highest++, 'the sequence continues after the rows') for $db1, $db3;
 is($db3->sql(q{SELECT count(*) FROM paxos.replicated_role WHERE rolname = 'web'}), 1, 'the restored role is replicated');
 
-$manual->take('pgbackrest');    # 1343_pgbackrest.pl carries it out
+# ---- the same dump in plain PostgreSQL ----
+$manual->erase($db4);
+$manual->run('plain.list');
+is($db4->sql($contents =~ s/SELECT paxos_kv_get.*;//r), $expected =~ s/"blue"\n//r, 'a plain server has the data');
+is($db4->sql(q{SELECT count(*) FROM pg_am WHERE amname = 'paxos'}), 0, 'without the extension');
+
+$manual->take($_) for 'cron.d', '--type=time', '--force restore';    # 1343_pgbackrest.pl carries them out
 $manual->all_were_run;
 done_testing;

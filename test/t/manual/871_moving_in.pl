@@ -30,6 +30,8 @@ sub carry_out
 		for my $n ($block->{text} =~ /initdb/ ? @standbys : $server{ $block->{where} })
 		{
 			my $text = $block->{text} =~ s/--address (db\d)\.example\.org/--address 127.0.0.1 --name $1/r;
+			$text =~ s{/(?:etc|var/lib)/postgresql/15/main}{\$PGDATA}g if $section eq 'The way back';
+			$text =~ s{pg_ctlcluster 15 main restart}{pg_ctl restart -s -l '@{[ $n->logfile ]}'};
 			my $r = $block->{kind} eq 'sql' ? try_psql($n, 'app', $text) : shell($n, $text);
 			is($r->{code}, 0, "db$n->{number}: " . ($text =~ /\n(.*)/)[0]) or BAIL_OUT("$r->{out}\n$r->{err}");
 			is($r->{out}, '', 'no rows') if $text =~ /obstacles|conversion_progress/;
@@ -73,5 +75,9 @@ carry_out('The way back');
 is(psql($db1, 'app', 'SELECT notes FROM shop.customer WHERE id = 100'), 'moved in', 'a write on another node has been kept');
 psql($db1, 'app', 'UPDATE shop.customer SET notes = NULL WHERE id = 100');
 is(dump_app($db1), $original, 'the dump equals that of the original');
+is(psql($db1, 'app', q{SELECT count(*) FROM pg_roles WHERE rolname ~ 'paxos'; SELECT count(*) FROM pg_settings WHERE name ~ 'paxos' OR setting ~ 'paxos(_ext$|ctl/)'}),
+	"0\n0", 'no role and no setting is left');
+unlike(slurp($db1->datadir . '/pg_hba.conf'), qr/paxos/, 'nor a line of pg_hba.conf');
+is(join(' ', map { glob($db1->datadir . $_) } '/paxos*', '/pg_wal/paxos*'), '', 'nor a file');
 
 done_testing;

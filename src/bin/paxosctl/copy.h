@@ -1,0 +1,19 @@
+/*
+ * copy.h
+ *	  The files of a restored data directory, which is the working directory.
+ */
+#ifndef PAXOSCTL_COPY_H
+#define PAXOSCTL_COPY_H
+
+#include <stdbool.h>
+
+/* Has isolate_copy() been completed? */
+extern bool copy_is_isolated(void);
+
+/* Exits if a server would write outside the directory, whose absolute path is given. */
+extern void check_copy_has_own_files(const char *directory);
+
+/* Replaces the configuration.  'control_data' is the output of pg_controldata, in English. */
+extern void isolate_copy(long major_version, const char *control_data);
+
+#endif /* PAXOSCTL_COPY_H */

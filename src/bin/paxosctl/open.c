@@ -1,0 +1,348 @@
+/*
+ * open.c
+ *	  paxosctl open: starts a restored backup as an ordinary server, beside the cluster that it was taken from.
+ *
+ * The copy is isolated first (copy.c).  The server then starts three times: to replay the WAL and show which databases are in a
+ * cluster, with the library to detach those, and without it again.
+ *
+ * Detaching would destroy a member.  So the directory must be a base backup that has never been started, and every start is followed
+ * by a check that the connection leads to it.
+ */
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "commands.h"
+#include "configuration.h"
+#include "copy.h"
+#include "files.h"
+#include "open.h"
+#include "options.h"
+#include "plan.h"
+#include "report.h"
+#include "server.h"
+
+#define LOG_FILE "open.log"
+#define KV_TABLE "paxos_kv"
+
+static const char *directory;
+static const char *bindir;
+static const char *port;
+static long major_version;
+
+/* Runs one of the server's programs on the copy.  Returns whether it has succeeded. */
+static bool
+run_program(const char *name, const char *arguments, Buffer *output)
+{
+	FILE *pipe = popen(
+		format("%s %s -D %s %s </dev/null 2>&1", equal(name, "pg_controldata") ? "LC_ALL=C" : "",
+			   quote_shell(format("%s/%s", bindir, name)), quote_shell(directory), arguments),
+		"r");
+	char line[1024];
+
+	if (pipe == NULL)
+		fail_system("could not run %s", name);
+	while (fgets(line, sizeof(line), pipe) != NULL)
+		append(output, "%s", line);
+	return pclose(pipe) == 0;
+}
+
+/* On Debian, the paxosctl in the PATH is that of the newest version. */
+static void
+find_programs(void)
+{
+	const char *self = realpath("/proc/self/exe", NULL);
+	const char *places[] = {self != NULL ? directory_of(self) : ".",
+							format("/usr/lib/postgresql/%ld/bin", major_version)};
+
+	for (int i = 0; i < lengthof(places); i++)
+	{
+		FILE *pipe =
+			popen(format("%s/postgres --version 2>/dev/null", quote_shell(places[i])), "r");
+		char line[256] = "";
+
+		if (pipe != NULL && fgets(line, sizeof(line), pipe) != NULL && strchr(line, ')') != NULL &&
+			strtol(strchr(line, ')') + 1, NULL, 10) == major_version && bindir == NULL)
+			bindir = places[i];
+		if (pipe != NULL)
+			(void) pclose(pipe);
+	}
+	if (bindir == NULL)
+		fail(EXIT_ERROR, NULL, "Run the paxosctl that is installed with that version.",
+			 "could not find PostgreSQL %ld, which has written this backup", major_version);
+}
+
+static bool
+is_running(void)
+{
+	return run_program("pg_ctl", "status", &(Buffer){0});
+}
+
+/* ---- the server ---- */
+
+static _Noreturn void
+fail_to_start(const char *output, size_t log_start)
+{
+	const char *log = read_file(LOG_FILE);
+	const char *reason = log != NULL && strlen(log) > log_start ? log + log_start : output;
+	const char *fatal = strstr(reason, "FATAL:");
+
+	fail(EXIT_ERROR, fatal != NULL ? format("%.*s", (int) strcspn(fatal, "\n"), fatal) : reason,
+		 format("See %s/" LOG_FILE ".  Correct postgresql.conf there and repeat this command, or "
+				"restore the backup again.",
+				directory),
+		 "the copy did not start");
+}
+
+/* pg_ctl returns when the replay begins. */
+static bool
+await_end_of_replay(void)
+{
+	for (;;)
+	{
+		char *text = read_file("postmaster.pid");
+		bool is_alive = text != NULL && kill((pid_t) strtol(text, NULL, 10), 0) == 0;
+		bool is_ready = is_alive && strstr(text, "\nready") != NULL;
+
+		free(text);
+		if (is_ready || !is_alive)
+			return is_ready;
+		pause_briefly();
+	}
+}
+
+/* Variables such as PGHOSTADDR can lead libpq to another server. */
+static void
+connect_to_copy(void)
+{
+	server.data_directory = NULL;
+	open_server("postgres");
+	if (!server.superuser)
+		fail(EXIT_ERROR, NULL, "Name one with --username.", "role \"%s\" is not a superuser",
+			 PQuser(server.conn));
+	if (!equal(server.data_directory, directory))
+		fail(EXIT_NO_CONNECTION, NULL, "Unset PGHOSTADDR and PGSERVICE.",
+			 "the connection leads to another server than the copy");
+}
+
+static void
+start(const char *settings)
+{
+	const char *log = read_file(LOG_FILE);
+	Buffer output = {0};
+
+	if (!is_running())
+		(void) run_program("pg_ctl",
+						   format("start --silent --log=" LOG_FILE " --options=%s",
+								  quote_shell(format("-p %s %s", port, settings))),
+						   &output);
+	if (!await_end_of_replay())
+		fail_to_start(contents(&output), log != NULL ? strlen(log) : 0);
+	connect_to_copy();
+}
+
+static void
+restart(const char *settings)
+{
+	Buffer output = {0};
+
+	if (!run_program("pg_ctl", "stop --silent --mode=fast --timeout=3600", &output))
+		fail(EXIT_ERROR, trimmed(contents(&output)), NULL, "could not stop the copy");
+	start(settings);
+}
+
+/* ---- the databases ---- */
+
+static bool
+use_if_in_cluster(const char *database)
+{
+	use_database(database);
+	return extension_schema(server.conn) != NULL &&
+		   PQntuples(query_extension(server.conn, "SELECT FROM paxos.node")) > 0;
+}
+
+/* Detaching empties paxos.kv.  Users' event triggers have nothing to do with these statements. */
+static void
+detach(void)
+{
+	const char *schema = extension_schema(server.conn);
+	PGresult *result;
+
+	execute(server.conn, "SET session_replication_role = replica");
+	if (query_is_true(server.conn, "SELECT EXISTS (TABLE paxos.kv)", NO_PARAMETERS))
+	{
+		execute(server.conn,
+				"CREATE TABLE IF NOT EXISTS %s." KV_TABLE " USING heap AS TABLE paxos.kv", schema);
+		note("Table %s." KV_TABLE " of database \"%s\" has the rows of paxos.kv.", schema,
+			 server.database);
+	}
+	execute(server.conn, "SELECT %s.paxos_detach_database(true)", schema);
+	result = try_query(server.conn, "DROP EXTENSION paxos_ext", NO_PARAMETERS);
+	if (has_sqlstate(result, "2BP01"))
+		note("Database \"%s\" keeps the extension, because other objects depend on it.",
+			 server.database);
+	else if (!succeeded(result))
+		fail_query(server.conn, result, NULL);
+}
+
+/* ---- the command ---- */
+
+static void
+isolate_step(const void *argument)
+{
+	Buffer output = {0};
+
+	if (!run_program("pg_controldata", "", &output))
+		fail(EXIT_ERROR, trimmed(contents(&output)), NULL, "the backup is incomplete");
+	isolate_copy(major_version, contents(&output));
+}
+
+static void
+start_step(const void *argument)
+{
+	const char *last;
+
+	start("");
+	last = query_value(server.conn, "SELECT pg_last_xact_replay_timestamp()", NO_PARAMETERS);
+	if (last != NULL)
+		note("The last transaction that was replayed is of %s.", last);
+}
+
+static void
+detach_step(const void *argument)
+{
+	PGresult *databases = query(
+		server.conn, "SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2",
+		NO_PARAMETERS);
+
+	for (int i = 0; i < PQntuples(databases); i++)
+	{
+		const char *name = field(databases, i, "datname");
+
+		if (!use_if_in_cluster(name))
+			continue;
+		restart(format("-c shared_preload_libraries=paxos_ext -c paxos.database=%s",
+					   quote_shell(database_setting(name))));
+		use_database(name);
+		detach();
+	}
+	if (library_is_loaded())
+		restart("");
+}
+
+static void
+enter_copy(void)
+{
+	const char *version;
+
+	if (options.pgdata != NULL || options.cluster != NULL || options.host != NULL ||
+		options.database != NULL)
+		fail(EXIT_USAGE, NULL, "Its argument names the copy, and all databases are opened.",
+			 "\"open\" takes none of --pgdata, --cluster, --host and --dbname");
+	directory = realpath(options.argument, NULL);
+	if (directory == NULL)
+		fail_system("could not access directory \"%s\"", options.argument);
+	leave_root(directory);
+	if (chdir(directory) != 0)
+		fail_system("could not access directory \"%s\"", directory);
+	version = read_file("PG_VERSION");
+	if (version == NULL)
+		fail(EXIT_ERROR, "It has no file PG_VERSION.", "Restore the backup into it first.",
+			 "\"%s\" is not a data directory", directory);
+	major_version = strtol(version, NULL, 10);
+	find_programs();
+}
+
+/* The socket is in the copy, so psql's default port is free even if the original has it. */
+static void
+choose_login(void)
+{
+	port = options.port != NULL ? options.port : getenv("PGPORT");
+	if (port == NULL || port[0] == '\0')
+		port = "5432";
+	if (!is_number(port))
+		fail(EXIT_USAGE, NULL, NULL, "invalid port \"%s\"", port);
+	options.port = NULL;
+	options.pgdata = directory;
+}
+
+static void
+check_is_backup(void)
+{
+	if (is_running())
+		fail(
+			EXIT_ERROR, NULL,
+			"If it is a copy, stop it.  If postmaster.pid was copied from a running server, remove "
+			"that file.",
+			"a server is running in \"%s\"", directory);
+	if (access("backup_label", F_OK) != 0 && !options.copied)
+		fail(
+			EXIT_ERROR,
+			"It has no file backup_label.  A member would lose its place in the cluster.",
+			"If it is a copy of another kind, or a backup that has been started before, use --copied.",
+			"\"%s\" is not a restored backup", directory);
+}
+
+void
+command_open(void)
+{
+	enter_copy();
+	choose_login();
+	if (!copy_is_isolated())
+	{
+		check_is_backup();
+		plan_add(isolate_step, NULL,
+				 "give %s a configuration without network, archiving and background workers",
+				 directory);
+	}
+	check_copy_has_own_files(directory);
+	plan_add(start_step, NULL, "start its server, and wait for the end of the WAL replay");
+	plan_add(detach_step, NULL,
+			 "make its consensus tables ordinary tables, and drop the extension");
+	plan_run();
+
+	port = server_setting("port");
+	result_add("host", quote_json(directory));
+	result_add("port", port);
+	note("The copy is an ordinary server.  To list its databases, run: psql -h %s -p %s -l",
+		 quote_shell(directory), port);
+	note("To stop it, run: %s stop -D %s", quote_shell(format("%s/pg_ctl", bindir)),
+		 quote_shell(directory));
+}
+
+/* ---- advice for a copy that was started as it is ---- */
+
+bool
+is_copy_beside_original(const Member *member)
+{
+	const char *sql = "SELECT pg_postmaster_start_time() AS started";
+	const char *error;
+	const char *started;
+	PGconn *conn;
+
+	if (member == NULL || !member->self || member->conninfo == NULL ||
+		server.data_directory == NULL || !has_alarm(member, "amnesia"))
+		return false;
+	conn = try_connect(member->conninfo, &error);
+	started = conn != NULL ? field(try_query(conn, sql, NO_PARAMETERS), 0, "started") : NULL;
+	PQfinish(conn);
+	return started != NULL && !equal(started, query_value(server.conn, sql, NO_PARAMETERS));
+}
+
+const char *
+open_command(void)
+{
+	const char *quoted = quote_shell(server.data_directory);
+
+	return format("%s stop -D %s && paxosctl open --copied %s",
+				  quote_shell(server_program("pg_ctl")), quoted, quoted);
+}
+
+const char *
+open_hint(const char *otherwise)
+{
+	return format("This server is a copy.  %s  To keep its tables and read them, run: %s",
+				  otherwise, open_command());
+}
