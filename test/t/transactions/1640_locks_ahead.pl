@@ -3,7 +3,7 @@
 #
 # Fails without each of these:
 #	locks are kept ahead (paxos_keep_next_locks) ("round trips")
-#	a row that is read ahead joins no queue (paxos_reading_ahead) ("no deadlock")
+#	a row that is read ahead joins no queue (paxos_reading_ahead) ("the newest versions")
 #	an error of the source is held back (fill_or_hold_error) ("the first error")
 #	numbers are not drawn early if that can be seen (draws_unseen) ("currval")
 #	the key of a child is locked although nobody waits (paxos_row_locks_request_unawaited) ("the same line")
