@@ -140,12 +140,11 @@ refused($n1, 'another container is using data directory');
 is(sql($n2, q{INSERT INTO item (name) VALUES ('second')}, 'DROP ROLE intern'), '', 'the nodes form a cluster, with certificates for the service');
 is(sql($n3, 'TABLE item ORDER BY id'), "1|seed\n2|second", '... which has the initial data once');
 is(sql($n3, 'SHOW work_mem'), '5MB', 'the server has got its arguments');
-sub ctl { my ($n, @arguments) = @_; return finish_program(launch($n, [ 'paxosctl', @arguments, qw(-U shop) ])) }
-like(ctl($n1, qw(config set), $_, 9000)->{err}, qr/is set on the server's command line/, "... so paxosctl config refuses $_") for qw(work_mem statement_timeout);
-like(ctl($n1, qw(config set max_connections 90))->{err}, qr/restart the container/, 'it can set others');
-my $advice = ctl($n1, 'doctor')->{out};
-like($advice, qr/need a restart: max_connections\n  fix: outside the container .* paxosctl drain && (?:docker compose|kubectl) /, "doctor's advice fits a container");
-unlike($advice, qr/pg_ctl|listen_addresses|shared_preload/, '... and it does not take the arguments for changes');
+like(as_shop($n1, qw(paxosctl config set), $_, 9000)->{err}, qr/is set on the server's command line/, "... so paxosctl config refuses $_") for qw(work_mem statement_timeout);
+like(as_shop($n1, qw(paxosctl config set max_connections 90))->{err}, qr/restart the container/, 'it can set others');
+my $fixes = as_shop($n1, qw(paxosctl doctor))->{out};
+like($fixes, qr/need a restart: max_connections\n  fix: outside the container .* paxosctl drain && (?:docker compose|kubectl) /, "doctor's advice fits a container");
+unlike($fixes, qr/pg_ctl|listen_addresses|shared_preload/, '... and it does not take the arguments for changes');
 like(finish_program(launch($n2, [ qw(openssl x509 -noout -subject -in), "$n2->{dir}/data/paxosctl/ca.crt" ]))->{out}, qr/paxos_ext authority 7a429c6c15a5$/,
 	'the secret gives the key that it gives in every release');
 my $cluster = sql($n3, 'SELECT cluster_id FROM paxos.status');
@@ -208,6 +207,7 @@ run($n2);
 await_ready(@nodes);
 is(sql($n1, 'SELECT cluster_id, voters, node_id FROM paxos.status'), "$cluster|3|4", '... and then replaces itself');
 is(sql($n1, 'SELECT name FROM item ORDER BY id'), "seed\nsecond\nlast", '... with all data');
+ok(PaxosCluster::poll('the setting', sub { slurp("$n1->{dir}/data/postgresql.auto.conf") =~ /^max_connections = '90'/m }), '... and the shared settings');
 is(sql($n1, q{SELECT count(*) FROM pg_roles WHERE rolname = 'intern'}), 0, '... and without a role that was dropped after the initialization');
 is(finish_program(launch($n2, [ qw(paxosctl leave -U shop -d app -h), $n2->{dir}, '-p', $n2->{port} ]))->{code}, 0, 'a node leaves');
 like(sql($n2, 'SELECT 1'), qr/is closed on this server/, '... and turns even a superuser away');
