@@ -144,6 +144,16 @@ for my $table ('plain', 'mixed', 'keyless')
 	lost("SELECT * FROM $table WHERE nick = 'n1'", $first, 'a row outside of a partial index');
 }
 lost("SELECT * FROM mixed WHERE lower(email) = 'e2'", "UPDATE mixed SET v = 1 WHERE id = 5", 'an expression is the table');
+
+# Keys do not tell the values of these types apart, so the row is looked up a second time.
+$other->query(q{CREATE TABLE opaque (id int PRIMARY KEY, doc jsonb UNIQUE, list int[], net cidr, v int, UNIQUE (list, net)) USING paxos});
+$other->query(q{INSERT INTO opaque SELECT i, to_jsonb(i), ARRAY[i], '10.0.0.0/8', 0 FROM generate_series(1, 2) i});
+$beside->query("SELECT paxos_barrier()");
+for my $condition (q{doc = '1'}, q{list = '{1}' AND net = '10.0.0.0/8'})
+{
+	lost("SELECT * FROM opaque WHERE $condition", "UPDATE opaque SET v = v + 1 WHERE id IN (1, -1)", "$condition: the same row");
+	kept("SELECT * FROM opaque WHERE $condition", "UPDATE opaque SET v = v + 1 WHERE id IN (2, -1)", 'another row');
+}
 $other->query("RESET paxos.row_locks");
 
 # What reads the table.
