@@ -159,9 +159,7 @@ raise_refusal(px_slot slot, px_order_result result, px_node node)
 				ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("node %u has not reported a failure at slot " UINT64_FORMAT, node, slot),
-				 errdetail(
-					 "It is still working, or it runs version 1.2, which cannot be interrupted."),
-				 errhint("Wait for that node, upgrade it, or stop it.")));
+				 errdetail("It is still working."), errhint("Wait for that node, or stop it.")));
 			break;
 		case PX_ORDER_WRITE_SET:
 			ereport(ERROR,

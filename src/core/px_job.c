@@ -9,7 +9,7 @@
  *
  * A job stays ENDED while its set is alive, so that a further request does not start a worker that has failed.
  *
- * Not its business: processes and messages (learner/parallel_apply.c, replicated/parallel_apply.c).
+ * Not its business: processes and messages (parallel_apply/leader.c, parallel_apply/state.c).
  */
 #include "px_job.h"
 

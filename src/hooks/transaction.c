@@ -243,7 +243,7 @@ after_locks(bool committed, bool top_level)
 	}
 	else if (!committed)
 		paxos_idle_after_rollback();
-	paxos_advisory_after_locks(committed, top_level);
+	paxos_advisory_after_locks(committed, top_level); /* last, when the turn is over */
 }
 
 static void

@@ -37,7 +37,6 @@ extern bool paxos_advisory_has_named(const char *name);
 extern void paxos_advisory_take_named(const char *name);
 extern char *paxos_advisory_named(const char *name);
 
-/* Before paxos_commit_install(), so that it acts when the turn is over. */
 extern void paxos_advisory_install(void);
 
 extern void paxos_advisory_before_prepare(void);
