@@ -24,6 +24,7 @@
 #include "activity/requester.h"
 #include "base/error.h"
 #include "base/shmem.h"
+#include "roles/deparse.h"
 #include "roles/replicated.h"
 #include "session/wait.h"
 
@@ -70,6 +71,7 @@ paxos_requester_describe(void)
 	return requester;
 }
 
+/* The table also lists a name that a reserved role has here, such as the bootstrap superuser. */
 static Oid
 find_replicated(const PaxosRequester *requester)
 {
@@ -77,7 +79,7 @@ find_replicated(const PaxosRequester *requester)
 
 	if (replicated == NULL || replicated->id != requester->id)
 		return InvalidOid;
-	return get_role_oid(requester->name, true);
+	return paxos_role_of_shared_name(requester->name);
 }
 
 Oid

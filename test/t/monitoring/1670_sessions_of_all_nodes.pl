@@ -15,8 +15,9 @@ my ($id, $name) = split /\|/, $there->sql('SELECT node_id, name FROM paxos.membe
 $there->sql('CREATE ROLE shift');
 $here->sql('SELECT paxos_replicate_database()');
 $_->sql('SET paxos.ddl = tables; CREATE ROLE namesake LOGIN IN ROLE pg_monitor, pg_signal_backend') for $here, $there;
+$there->sql('SET paxos.ddl = tables; CREATE ROLE reserved IN ROLE paxos_peer, pg_monitor');
 $here->sql(<<'SQL');
-CREATE ROLE ann LOGIN; CREATE ROLE bob LOGIN; CREATE ROLE watcher LOGIN IN ROLE pg_monitor; CREATE ROLE operator LOGIN IN ROLE pg_signal_backend;
+CREATE ROLE reserved LOGIN; CREATE ROLE ann LOGIN; CREATE ROLE bob LOGIN; CREATE ROLE watcher LOGIN IN ROLE pg_monitor; CREATE ROLE operator LOGIN IN ROLE pg_signal_backend;
 CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t VALUES (1, 0); GRANT ALL ON t TO PUBLIC;
 CREATE FUNCTION cancel_as_ann(node int, pid int) RETURNS boolean LANGUAGE sql SECURITY DEFINER AS 'SELECT public.paxos_cancel_backend(node, pid)';
 ALTER FUNCTION cancel_as_ann OWNER TO ann;
@@ -40,6 +41,7 @@ my $hidden = '<insufficient privilege>';
 is($here->sql('SET ROLE bob; ' . of(ann => 'node_name, usename, query')), "$name|ann|$hidden", 'SET ROLE counts');
 is($here->sql(of(namesake => 'query'), user => 'namesake'), $hidden, 'a local role does not get the privileges of its namesake');
 is($here->sql('SELECT count(*), bool_and(pid = pg_backend_pid() AND state IS NOT NULL) FROM paxos.stat_activity WHERE self', user => 'namesake'), '1|t', '... but keeps its own');
+is($here->sql(of(postgres => 'query'), user => 'reserved'), $hidden, 'nor does a replicated role, where a reserved one has its name');
 
 $there->sql(q{CREATE DATABASE latin ENCODING LATIN1 LOCALE 'C' TEMPLATE template0}, database => 'postgres');
 $session{latin} = $there->session(database => 'latin');
