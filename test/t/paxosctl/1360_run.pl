@@ -164,6 +164,8 @@ refused($n1, 'the cluster of this volume has database "app", not "shop"', POSTGR
 
 # ---- a new secret ----
 
+spew("$dir/lines", "fifteen letters\r\nfifteen letters\r\n");
+refused($n1, 'wrong secret', PAXOS_SECRET_FILE => "$dir/lines");    # not too short: version 1.3 has counted the CR
 my ($accept) = refused($n1, 'wrong secret', PAXOS_SECRET_FILE => "$dir/other") =~ /PAXOS_ACCEPT_SECRET=(\w+)/;
 refused($n1, 'cannot change the secret.*is running with the old one', PAXOS_SECRET_FILE => "$dir/other", PAXOS_ACCEPT_SECRET => $accept);
 stop($_, 'INT') for $n2, $n3;

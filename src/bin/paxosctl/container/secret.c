@@ -50,12 +50,13 @@ read_secret(void)
 	secrets = readings_of_file("PAXOS_SECRET_FILE", trimmed_lines);
 	has_mark = starts_with(read_file(variable("PAXOS_SECRET_FILE")), BYTE_ORDER_MARK);
 
-	/* Version 1.3 has counted the bytes of a mark, but one that the file lacks does not make a secret long enough. */
+	/* Version 1.3 has counted the bytes of CRs and a mark, but a mark that the file lacks does not make a secret long enough. */
 	for (int i = 0; i < secrets.n; i++)
 	{
 		const char *secret = trimmed(secrets.values[i]);
 
-		if (strlen(secret) >= MIN_SECRET_LENGTH && (i == 0 || n_keys > 0 || has_mark))
+		if (strlen(secret) >= MIN_SECRET_LENGTH &&
+			(n_keys > 0 || has_mark || !starts_with(secret, BYTE_ORDER_MARK)))
 			keys[n_keys++] = key_from_secret(secret);
 	}
 	if (n_keys == 0)
