@@ -81,6 +81,8 @@ my %known = (
 	check_setting => { good => [ "'work_mem'", "'5MB'" ], any => [qw(value)], fails => '00000|22004|22023|42704' },
 	fetch_settings => { good => [ 0 ], any => [qw(source)], fails => '00000' },
 	shared_settings => { good => [] },
+	drain => { good => [ "'-1s'" ], fails => '22004|22023' },
+	act_for => { good => [ @head, $node, 0, 0, 'false', "''", 0, 0, 0 ], fails => '00000|22003|55000|0A000' },
 	check_roles => { good => [ @head, "'{node}'" ], any => [qw(roles)] },
 	greet => { good => [ @head, $incarnation, $instance, 0, 0, 0, $node, $version ],
 		lie => [qw(speaks incarnation instance remembered_incarnation remembered_promised remembered_accepted)] },
@@ -127,7 +129,7 @@ my %known = (
 	lastval => { good => [], fails => '55000' },
 	member_kind => { good => [ $node ], any => [qw(node_id)], fails => '00000' },
 	function_depends_on => { good => [ "'lower(text)'" ], any => [qw(function)] },
-	map { $_ => { good => [] } } qw(conversion_status lock_wait_status member_conninfos parallel_apply_status role_definitions row_lock_manager),
+	map { $_ => { good => [] } } qw(activity_reports conversion_status lock_wait_status member_conninfos parallel_apply_status role_definitions row_lock_manager),
 	  qw(find_unportable_definitions member_reports member_status more_node_stats node_alarms node_latencies node_stats node_status session_waits snapshot_status));
 
 # name, kind, strict, then each input argument as name:type (not those a procedure answers with)
