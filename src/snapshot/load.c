@@ -42,6 +42,7 @@
 #include "access/multixact.h"
 #include "access/table.h"
 #include "access/xact.h"
+#include "access/xlog.h"
 #include "catalog/dependency.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_namespace.h"
@@ -65,6 +66,7 @@
 #include "acceptor/node_row.h"
 #include "acceptor/transition.h"
 #include "analyze/queue.h"
+#include "base/catalog_scan.h"
 #include "base/error.h"
 #include "base/require.h"
 #include "base/settings.h"
@@ -265,6 +267,25 @@ mark_sources(List *parts)
 	return any;
 }
 
+/*
+ * Logical decoding skips a relation that is marked as the new heap of a rewrite.  The slots outlive a conversion, and
+ * would get its rows under the name of the loading schema.  COPY cannot be told TABLE_INSERT_NO_LOGICAL.
+ */
+static void
+hide_from_decoding(Oid relid, bool hide)
+{
+	Relation rel = table_open(relid, AccessShareLock);
+	Oid heaps[] = {relid, rel->rd_rel->reltoastrelid};
+
+	table_close(rel, NoLock);
+	if (!XLogLogicalInfoActive())
+		return;
+	for (int i = 0; i < lengthof(heaps) && OidIsValid(heaps[i]); i++)
+		(void) paxos_object_set(RelationRelationId, heaps[i], Anum_pg_class_relrewrite,
+								ObjectIdGetDatum(hide ? heaps[i] : InvalidOid), false);
+	CommandCounterIncrement();
+}
+
 static void take_place(PaxosSourcePart *part);
 
 /* A table as it is over there, beside the one that is here. */
@@ -282,7 +303,9 @@ load_table(PaxosSourcePart *part, PaxosSnapshotSequences *sequences)
 	old = MemoryContextSwitchTo(sequences->cxt);
 	part->suspended = paxos_origin_only_suspend(part->relid);
 	MemoryContextSwitchTo(old);
+	hide_from_decoding(part->relid, true);
 	paxos_source_copy_rows(part->relid, part, true);
+	hide_from_decoding(part->relid, false);
 	paxos_origin_only_resume(part->suspended);
 	foreach (lc, paxos_not_null_is_unnamed(part->relid, part->definition) ? part->indexes : NIL)
 		paxos_not_null_make_way(part->relid, lfirst(lc));

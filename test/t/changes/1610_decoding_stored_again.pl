@@ -17,8 +17,27 @@ my $conf = "wal_level = logical\nautovacuum = off\nwal_retrieve_retry_interval =
 my $c = PaxosCluster->new(nodes => 2, builds => [ $build, $build ], conf => $conf);
 my $plain = PaxosCluster->new(nodes => 1, builds => [$build], extension => 0, conf => $conf)->node(1);
 my ($n1, $n2) = $c->nodes;
+my $LONG = q{(SELECT string_agg(md5(i::text), '') FROM generate_series(1, 300) i)};
+
+sub changes
+{
+	my ($node) = @_;
+	return $node->sql(q{CHECKPOINT; SELECT data FROM pg_logical_slot_get_changes('feed', NULL, NULL) WHERE data ~ '^table'});
+}
+
+# The other node loads the tables in a schema that no consumer has.
+$n1->sql("CREATE EXTENSION kit; CREATE TABLE old (id int PRIMARY KEY, note text); INSERT INTO old VALUES (1, $LONG)");
+$_->sql(q{SELECT FROM pg_create_logical_replication_slot('feed', 'test_decoding')}) for $n1, $n2;
 $n1->sql('SELECT paxos_replicate_database()');
+$n1->sql('INSERT INTO old VALUES (2)');
 $c->await_equal;
+my $inserted = 'table public.old: INSERT: id[integer]:2 note[text]:null';
+is(changes($n1), $inserted, 'converting a database gives no rows');
+is(changes($n2), "table public.unit: INSERT: id[integer]:1 name[text]:'metre'\n$inserted", "... and on the other node only those of an extension's script");
+is($n2->sql('SELECT count(*) FROM pg_class WHERE relrewrite <> 0'), 0, 'no table stays hidden');
+$n1->sql('DROP EXTENSION kit; DROP TABLE old');
+$c->await_equal;
+$_->sql(q{SELECT FROM pg_drop_replication_slot('feed')}) for $n1, $n2;
 
 # Each statement runs in a session of its own, on node 1 and on the plain server.
 sub decodes_alike
@@ -35,7 +54,6 @@ sub decodes_alike
 	return ok($compared{transactions}, $name) || diag($@);
 }
 
-my $LONG = q{(SELECT string_agg(md5(i::text), '') FROM generate_series(1, 300) i)};
 decodes_alike(
 	'rewrites',
 	"CREATE TABLE sale (id int PRIMARY KEY, note text); INSERT INTO sale VALUES (1, $LONG), (2, 'short')",
@@ -82,12 +100,6 @@ is($c->same_everywhere('SELECT (SELECT count(*) FROM unit), count(*), sum(length
 
 # The other node has not had the table before.
 $_->sql(q{SELECT FROM pg_create_logical_replication_slot('feed', 'test_decoding')}) for $n1, $n2;
-
-sub changes
-{
-	my ($node) = @_;
-	return $node->sql(q{CHECKPOINT; SELECT data FROM pg_logical_slot_get_changes('feed', NULL, NULL) WHERE data ~ '^table'});
-}
 $n1->sql('CREATE TABLE seat (id int PRIMARY KEY) USING heap; INSERT INTO seat VALUES (1); ALTER TABLE seat SET ACCESS METHOD paxos');
 $c->await_equal;
 is(changes($_), 'table public.seat: INSERT: id[integer]:1', "node $_->{number} decodes the row of a converted table once") for $n1, $n2;
