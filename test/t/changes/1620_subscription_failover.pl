@@ -61,6 +61,7 @@ my @FAULTS = (
 	],
 
 	# Its worker and proposer resume before its learner, so the set reaches the log behind the takeover.
+	# A former leader can need its learner for that, so the wait is short.
 	[   'is paused before a commit',
 		sub {
 			my ($node, $other) = @_;
@@ -72,7 +73,9 @@ my @FAULTS = (
 				my $before = $other->sql($commands);
 				kill 'CONT', $_ for grep { $_ != $learner } reverse $node->pids;
 				$lock->end;
-				PaxosCluster::poll('the former worker sends its set, or ends', sub { !kill(0, $worker) || $other->sql($commands) ne $before });
+				my $end = PaxosCluster::now() + 2;
+				PaxosCluster::poll('the former worker sends its set',
+					sub { !kill(0, $worker) || $other->sql($commands) ne $before || PaxosCluster::now() > $end });
 				$node->sigcont;
 			};
 		}
