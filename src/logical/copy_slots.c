@@ -5,10 +5,11 @@
  * The name of such a slot has a node's OIDs and system identifier, so PostgreSQL would neither find nor drop it on another
  * node.  The cluster therefore records the name before the slot is created.
  *
- * No state.
+ * State: in a worker that copies a table, libpqwalreceiver's functions.
  */
 #include "postgres.h"
 
+#include "access/xact.h"
 #include "catalog/pg_subscription_rel.h"
 #include "catalog/pg_type.h"
 #include "fmgr.h"
@@ -20,6 +21,9 @@
 
 #include "base/compat.h"
 #include "logical/copy_slots.h"
+
+static WalReceiverFunctionsType wrapped;
+static walrcv_endstreaming_fn end_streaming = NULL;
 
 char *
 paxos_copy_slot_name(Oid oid, Oid relid)
@@ -51,12 +55,32 @@ copy_slot(const char *from, const char *to)
 	walrcv_clear_result(result);
 }
 
+/*
+ * PostgreSQL 15 drops the slot before it commits the end of the copy.  If that commit failed, no node could go on.  So it
+ * comes first, as in later versions.
+ */
+static void
+commit_and_end_streaming(WalReceiverConn *connection, TimeLineID *timeline)
+{
+	if (MyLogicalRepWorker->relstate == SUBREL_STATE_SYNCDONE &&
+		TransactionIdIsValid(GetTopTransactionIdIfAny()))
+	{
+		CommitTransactionCommand();
+		StartTransactionCommand();
+	}
+	end_streaming(connection, timeline);
+}
+
 /* Once the rows are committed, the slot has the changes that follow them.  Until then the copy begins anew. */
 void
 paxos_copy_slot_take(const PaxosSubscriptionState *state)
 {
 	char *own = paxos_copy_slot_name(MySubscription->oid, MyLogicalRepWorker->relid);
 
+	wrapped = *WalReceiverFunctions;
+	end_streaming = wrapped.walrcv_endstreaming;
+	wrapped.walrcv_endstreaming = commit_and_end_streaming;
+	WalReceiverFunctions = &wrapped;
 	if (state->slot_name[0] == '\0' || strcmp(state->slot_name, own) == 0)
 		return;
 	if (state->state == SUBREL_STATE_FINISHEDCOPY)

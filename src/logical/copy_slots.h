@@ -12,7 +12,7 @@
 /* The name that PostgreSQL uses on this node. */
 extern char *paxos_copy_slot_name(Oid oid, Oid relid);
 
-/* In the worker that copies the table, while its connection is idle.  The slot of 'state' is replaced by this node's. */
+/* Once in the worker that copies the table, while its connection is idle.  The slot of 'state' is replaced by this node's. */
 extern void paxos_copy_slot_take(const PaxosSubscriptionState *state);
 
 /* Drops the slots of these names, or warns if the publisher cannot be reached. */

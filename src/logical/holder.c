@@ -43,7 +43,6 @@
 #include "base/worker.h"
 #include "logical/copy_slots.h"
 #include "logical/holder.h"
-#include "logical/subscribed.h"
 #include "logical/subscription_catalog.h"
 #include "logical/subscription_send.h"
 #include "logical/workers.h"
@@ -209,13 +208,22 @@ static void
 start_apply_worker(void)
 {
 	List *in_use = list_make1_oid(InvalidOid);
+	List *left_slots = NIL;
 	ListCell *lc;
 
-	foreach (lc, paxos_subscription_entries(MySubscription->oid))
+	foreach (lc, paxos_subscription_table_states(subscription_id))
 	{
-		if (((PaxosSubscribed *) lfirst(lc))->state != SUBREL_STATE_READY)
-			in_use = lappend_oid(in_use, ((PaxosSubscribed *) lfirst(lc))->relid);
+		const PaxosSubscriptionState *s = lfirst(lc);
+
+		if (s->state != SUBREL_STATE_READY)
+			in_use = lappend_oid(in_use, paxos_table_relid(s->table_id));
+
+		/* The end of a copy can be committed without the worker that would drop its slot. */
+		if (s->state == SUBREL_STATE_SYNCDONE)
+			left_slots = lappend(left_slots, s->slot_name);
 	}
+	if (left_slots != NIL)
+		paxos_copy_slots_drop(MySubscription, left_slots);
 	paxos_origins_drop(MySubscription->oid, in_use);
 	(void) paxos_origin_advance(MySubscription->oid, InvalidOid,
 								paxos_subscription_state(subscription_id, 0)->lsn);
@@ -317,9 +325,7 @@ send_copy_state(void)
 	new.state =
 		GetSubscriptionRelState(MySubscription->oid, MyLogicalRepWorker->relid, &new.state_lsn);
 	new.lsn = Max(old->lsn, own_position());
-	new.slot_name = new.state == SUBREL_STATE_SYNCDONE
-						? ""
-						: paxos_copy_slot_name(MySubscription->oid, MyLogicalRepWorker->relid);
+	new.slot_name = paxos_copy_slot_name(MySubscription->oid, MyLogicalRepWorker->relid);
 
 	/* From then on the state belongs to the apply worker. */
 	if (old->state != SUBREL_STATE_SYNCDONE && old->state != SUBREL_STATE_READY)
@@ -346,6 +352,7 @@ send_ready_tables(void)
 										   &s->state_lsn);
 		if (s->state != SUBREL_STATE_READY)
 			continue;
+		s->slot_name = "";
 		paxos_subscription_send_state(PAXOS_PUT_STATE, s);
 		position = Max(position, s->state_lsn);
 	}

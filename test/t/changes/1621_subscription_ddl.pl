@@ -130,6 +130,19 @@ $old->sql('BEGIN; TRUNCATE numbered RESTART IDENTITY; INSERT INTO numbered VALUE
 arrives('RESTART IDENTITY', 'numbered');
 is($n2->sql('INSERT INTO numbered (n) VALUES (3) RETURNING id'), 3, '... restarts them');
 
+SKIP:
+{
+	skip 'needs PostgreSQL 16', 3 if $n1->sql('SHOW server_version_num') < 160000;
+	$n2->fails('ALTER SUBSCRIPTION s SET (origin = none)', '0A000', qr/origin = none/, 'only the holder would know the origin');
+	$n2->sql('ALTER SUBSCRIPTION s SET (streaming = parallel)');
+	$old->sql('INSERT INTO numbered SELECT generate_series(1, 2000)');
+	$n2->poll_sql('SELECT count(DISTINCT id) FROM numbered', 2003);
+	arrives('a parallel apply worker', 'given');
+	$n2->sql(q{CREATE ROLE reader LOGIN IN ROLE pg_create_subscription; GRANT CREATE ON DATABASE postgres TO reader});
+	$n2->sql("CREATE SUBSCRIPTION mine $FROM PUBLICATION p WITH (connect = false, slot_name = NONE)", user => 'reader');
+	is($n3->try('DROP SUBSCRIPTION mine', user => 'reader')->{err}, '', 'an ordinary role has one on all nodes');
+}
+
 # ---- the holder fails during an initial copy ----
 
 my $holder = holder($n1);
@@ -142,18 +155,50 @@ $holder->start;
 ok($old->poll_sql($SLOTS, 1), '... and drops its former slot');
 
 # The apply worker lets a copy catch up, so one that is stopped keeps it waiting when its rows are committed.
+sub fail_after_copy
+{
+	my ($name, $what, $before_kill) = @_;
+	my $node = holder($n1);
+	my $copy = begin_copy($name, $node);
+	my $worker = $node->sql('SELECT pid FROM pg_stat_subscription WHERE relid IS NULL');
+	PaxosCluster::stand_still($worker);
+	$copy->end;
+	$_->poll_sql("SELECT srsubstate FROM pg_subscription_rel WHERE srrelid = '$name'::regclass", 'f') for $c->nodes;
+	$before_kill->($node, $worker);
+	$node->kill9;
+	$old->sql("INSERT INTO $name VALUES (101)");
+	await_copies(other_than($node));
+	arrives($what, $name, 'begun');
+	ok($old->poll_sql($SLOTS, 1), '... and leaves no slot');
+	$node->start;
+	return $c->await_followers;
+}
+
+# Stops the end of the copy when the log lacks it, or when only the node has not applied it.
+sub stop_in_last_commit
+{
+	my ($process) = @_;
+	return sub {
+		my ($node, $worker) = @_;
+		PaxosCluster::stand_still($node->worker_pid($process));
+		kill 'CONT', $worker;
+		$node->poll_sql(q{SET paxos.transparent_reads = off;
+			SELECT count(*) FROM pg_stat_activity WHERE backend_type LIKE 'logical%worker' AND wait_event_type = 'Extension'}, 1);
+		other_than($node)->poll_sql(q{SELECT count(*) FROM pg_subscription_rel WHERE srsubstate = 'f'}, 0) if $process eq 'learner';
+	};
+}
+
+fail_after_copy('copied', 'or finishes it', sub { });
+fail_after_copy('almost', 'also if only the last commit is missing', stop_in_last_commit('proposer'));
+fail_after_copy('done', 'or was made without its worker', stop_in_last_commit('learner'));
+
 $holder = holder($n1);
-$blocker = begin_copy('copied', $holder);
-PaxosCluster::stand_still($holder->sql('SELECT pid FROM pg_stat_subscription WHERE relid IS NULL'));
-$blocker->end;
-other_than($holder)->poll_sql(q{SELECT srsubstate FROM pg_subscription_rel WHERE srrelid = 'copied'::regclass}, 'f');
-$old->sql('INSERT INTO copied VALUES (101)');
-$holder->kill9;
-await_copies(other_than($holder));
-arrives('or finishes it', 'copied', 'begun');
-ok($old->poll_sql($SLOTS, 1), '... with a copy of the slot');
-$holder->start;
-$c->await_followers;
+add_table('unwanted', '(n int CHECK (n < 0))');
+$holder->sql('ALTER SUBSCRIPTION s REFRESH PUBLICATION');
+$old->poll_sql($SLOTS, 2);
+$old->sql('ALTER PUBLICATION p DROP TABLE unwanted');
+other_than($holder)->sql('ALTER SUBSCRIPTION s REFRESH PUBLICATION');
+ok($old->poll_sql($SLOTS, 1), 'another node removes a table whose copy fails, with its slot');
 
 # ---- snapshots ----
 
