@@ -109,6 +109,10 @@ my ($lsn) = $n1->log_since($log) =~ m{finished at (\w+/\w+)};
 $n3->sql("ALTER SUBSCRIPTION s SKIP (lsn = '$lsn'); ALTER SUBSCRIPTION s SET (disable_on_error = false); ALTER SUBSCRIPTION s ENABLE");
 ok($n2->poll_sql('SELECT subskiplsn FROM pg_subscription', '0/0'), 'so does the end of SKIP');
 arrives('and the subscription goes on', 'tick');
+$old->sql('INSERT INTO event VALUES (-7)');
+$lsn = $old->sql('SELECT pg_current_wal_insert_lsn()');
+$n2->sql("ALTER SUBSCRIPTION s DISABLE; SELECT pg_replication_origin_advance('pg_' || oid, '$lsn') FROM pg_subscription; ALTER SUBSCRIPTION s ENABLE");
+arrives('also when its origin is advanced on another node', 'tick');
 
 # ---- defaults that only the subscriber has ----
 
