@@ -10,12 +10,18 @@ my ($db1, $db2) = $c->nodes;
 my $dir = $c->{dir};
 make_path("$dir/archive", "$dir/space");
 spew($_, slurp($_) . "\nhost replication postgres 127.0.0.1/32 trust\n") for $db1->datadir . '/pg_hba.conf';
-$db1->conf("archive_mode = on\nmax_prepared_transactions = 2\nlog_connections = on");
+$db1->conf("archive_mode = on\nmax_prepared_transactions = 2\nlog_connections = on\nwal_level = logical");
 psql($db1, 'postgres', "ALTER SYSTEM SET archive_command = 'cp %p $dir/archive/%f'; ALTER SYSTEM SET recovery_end_command = 'touch $dir/ended'");
 ctl_ok($db1, [ 'init', @here, qw(--dbname app --replicate-database --restart) ], 'init');
 join_cluster($db2, invite($db1));
 $c->{database} = 'app';
 $db1->sql(q{CREATE TABLE seat (id serial PRIMARY KEY, holder text); INSERT INTO seat (holder) VALUES ('ada'); SELECT paxos_kv_put('colour', '"blue"')});
+psql($db1, 'postgres', q{CREATE TABLE news (id int PRIMARY KEY); CREATE PUBLICATION news FOR TABLE news});
+psql($db1, 'postgres', q{SELECT pg_create_logical_replication_slot('news', 'pgoutput')});
+$db1->sql('CREATE TABLE news (id int PRIMARY KEY)');
+$db1->sql("CREATE SUBSCRIPTION news CONNECTION 'host=127.0.0.1 port=$db1->{port} dbname=postgres user=postgres' PUBLICATION news
+	WITH (create_slot = false, copy_data = false)");
+$db1->poll_sql('SELECT active FROM pg_replication_slots');
 psql($db1, 'postgres', q{BEGIN; CREATE TABLE waiting (); PREPARE TRANSACTION 'one'});
 
 sub back_up
@@ -60,7 +66,7 @@ ok(-e $copy->datadir . '/standby.signal', 'changes nothing');
 my %logged = map { $_->{number} => $_->log_size } $c->nodes;
 my $r = open_copy($copy, ['--json']);
 is($r->{json}{host}, $copy->datadir, 'the copy is opened') or die "$r->{err}\n";
-unlike($db1->log_since($logged{1}), qr/replication connection/, 'without streaming from its original');
+unlike($db1->log_since($logged{1}), qr/replication connection/, 'without streaming from its original, as a standby or a subscriber');
 is(on_copy($copy, 'SELECT holder FROM seat ORDER BY id; TABLE paxos_kv'), qq{ada\nbob\ncolour|"blue"}, 'it has the rows of that time, and those of paxos.kv');
 is( on_copy($copy, q{INSERT INTO seat DEFAULT VALUES RETURNING id > 2; SELECT count(*) FROM pg_extension WHERE extname = 'paxos_ext'; SHOW shared_preload_libraries;
 		SHOW listen_addresses; SHOW max_worker_processes; SHOW archive_mode}),
