@@ -163,14 +163,14 @@ use_if_in_cluster(const char *database)
 		   PQntuples(query_extension(server.conn, "SELECT FROM paxos.node")) > 0;
 }
 
-/* Detaching empties paxos.kv.  Users' event triggers have nothing to do with these statements. */
+/* Detaching empties paxos.kv, and first warns of the quarantine that it ends.  Users' event triggers must not fire. */
 static void
 detach(void)
 {
 	const char *schema = extension_schema(server.conn);
 	PGresult *result;
 
-	execute(server.conn, "SET session_replication_role = replica");
+	execute(server.conn, "SET session_replication_role = replica; SET client_min_messages = error");
 	if (query_is_true(server.conn, "SELECT EXISTS (TABLE paxos.kv)", NO_PARAMETERS))
 	{
 		execute(server.conn,

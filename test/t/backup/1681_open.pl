@@ -66,6 +66,7 @@ ok(-e $copy->datadir . '/standby.signal', 'changes nothing');
 my %logged = map { $_->{number} => $_->log_size } $c->nodes;
 my $r = open_copy($copy, ['--json']);
 is($r->{json}{host}, $copy->datadir, 'the copy is opened') or die "$r->{err}\n";
+unlike($r->{err}, qr/rejoin|amnesia/, 'with no advice for a member');
 unlike($db1->log_since($logged{1}), qr/replication connection/, 'without streaming from its original, as a standby or a subscriber');
 is(on_copy($copy, 'SELECT holder FROM seat ORDER BY id; TABLE paxos_kv'), qq{ada\nbob\ncolour|"blue"}, 'it has the rows of that time, and those of paxos.kv');
 is( on_copy($copy, q{INSERT INTO seat DEFAULT VALUES RETURNING id > 2; SELECT count(*) FROM pg_extension WHERE extname = 'paxos_ext'; SHOW shared_preload_libraries;
