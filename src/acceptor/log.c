@@ -432,7 +432,7 @@ paxos_log_bytes(px_slot from, px_slot to)
 }
 
 px_slot
-paxos_log_delete(px_slot from, px_slot to)
+paxos_log_delete(px_slot from, px_slot to, bool (*is_spared)(px_slot))
 {
 	Relation log = paxos_open_internal("log_entry", RowExclusiveLock);
 	SysScanDesc scan = scan_entries(log, from, to);
@@ -451,6 +451,8 @@ paxos_log_delete(px_slot from, px_slot to)
 			break;
 		}
 		n++;
+		if (is_spared(at))
+			continue;
 		bytes += toast_raw_datum_size(paxos_own_value(log, tuple, PAXOS_LOG_VALUE));
 		CatalogTupleDelete(log, &tuple->t_self);
 	}

@@ -41,9 +41,9 @@ extern uint64 paxos_log_bytes(px_slot from, px_slot to);
 
 /*
  * Delete entries of the table from 'from' on, up to 'to', no more than one transaction shall
- * take; returns up to where.  Needs the lock.
+ * take, except those that are spared; returns up to where.  Needs the lock.
  */
-extern px_slot paxos_log_delete(px_slot from, px_slot to);
+extern px_slot paxos_log_delete(px_slot from, px_slot to, bool (*is_spared)(px_slot));
 
 /* The row of paxos.acceptor under the active snapshot. */
 typedef struct PaxosAcceptorRow

@@ -24,6 +24,9 @@
  * own log does not have what it lacks.  paxos_truncate_log(keep) overrides all that.  Durably, because after a crash the
  * learner goes on from what was flushed: a slot cut above that is lost here.
  *
+ * An entry that a part of a write set refers to (replicated/part_reference.c) does not hold the watermark
+ * back, but stays in the table until the part is gone.
+ *
  * Bytes are counted by reading the log once more behind the watermark, MARK_SLOTS
  * at a time: so nothing needs counting when entries are written, and after a start
  * the same loop counts what is there already, without anybody waiting for it.
@@ -54,6 +57,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/sleep.h"
+#include "replicated/part_reference.h"
 
 #define MARK_SLOTS 16
 
@@ -76,7 +80,7 @@ static int room = 0;
 static px_slot base = 0;
 static uint64 marked_bytes = 0; /* sum of all marks */
 
-static px_slot swept = 0; /* no entry stands at or below it */
+static px_slot swept = 0; /* only entries that parts refer to stand at or below it */
 static px_usec last_cut_at = 0;
 static px_usec retry_at = 0;
 
@@ -182,9 +186,10 @@ cut(px_slot to)
 	px_slot reached;
 
 	StartTransactionCommand();
+	paxos_references_load(); /* voting must not wait for this */
 	paxos_acceptor_lock_acquire();
 	PushActiveSnapshot(GetLatestSnapshot()); /* after the lock; see acceptor/log.c */
-	reached = paxos_log_delete(swept + 1, to);
+	reached = paxos_log_delete(swept + 1, to, paxos_slot_is_referenced);
 	if (reached > paxos_acceptor_look().truncated)
 		paxos_acceptor_stage_cut(reached);
 	PopActiveSnapshot();
@@ -203,9 +208,12 @@ paxos_truncate_some(void)
 	px_slot ordered;
 	px_slot may_go;
 	px_slot most; /* whoever still needs more */
+	px_slot released = paxos_references_take_released();
 	px_slot to;
 	bool more;
 
+	if (released != 0)
+		swept = Min(swept, released - 1);
 	if (now < retry_at)
 		return false;
 

@@ -202,6 +202,7 @@ paxos_execute_value(px_slot slot, const px_value_view *view, bool careful)
 	px_config config;
 
 	paxos_execution.at_operation = 0;
+	paxos_execution.value = view->parts.data - PX_VALUE_HEADER_BYTES;
 
 	working->applied = slot;
 	paxos_window_slot(working, slot);

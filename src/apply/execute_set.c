@@ -349,8 +349,8 @@ paxos_execute_part(const PaxosSetPart *part, px_node origin, px_bytes bytes,
 		PAXOS_EACH_FEATURE (f, given_up)
 			f->given_up(part->set);
 	}
-	fate = paxos_part_store(paxos_execution.working, origin, part, paxos_execution.version,
-							(const char *) bytes.data, bytes.len);
+	fate = paxos_part_store(paxos_execution.working, origin, part, paxos_execution.version, bytes,
+							(uint32) (bytes.data - paxos_execution.value));
 	result->applied = fate == PX_PART_KEPT;
 	if (result->applied)
 		return;

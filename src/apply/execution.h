@@ -22,6 +22,7 @@ typedef struct PaxosExecution
 
 	/* The command at hand. */
 	MemoryContext command_cxt;
+	const uint8 *value;                 /* of its slot */
 	uint32 at_command;                  /* for errors */
 	uint32 at_operation;                /* so many operations of the slot come before it */
 	const px_command_view *own_command; /* of this node */

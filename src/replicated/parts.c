@@ -19,6 +19,8 @@
  * of them is there makes no difference any more.  So nothing of a session that was killed, or
  * of a node that was, is left for good: its incarnation ends, or the time does.
  *
+ * The row of a large part only refers to its bytes in the log (replicated/part_reference.c).
+ *
  * A part may hold tables (replicated/held.c).  A part with a large row arrives as several *fragments*,
  * each a part with its own number.  Readers get the whole as the last of them, and the others as empty.
  * The *announcement* of a heavy set is a fragment by itself, with a copy of the set (architecture.md § 6).
@@ -53,6 +55,7 @@
 #include "base/version.h"
 #include "command/command.h"
 #include "replicated/own_table.h"
+#include "replicated/part_reference.h"
 #include "replicated/parts.h"
 #include "replicated/watermark.h"
 #include "session/send_parts.h"
@@ -68,16 +71,6 @@
 /* In the same place: the part is a fragment, and not the last. */
 #define CONTINUES (-2)
 
-/* Columns of paxos.set_part; src/sql/30-learner.sql. */
-#define PART_ORIGIN 1
-#define PART_INCARNATION 2
-#define PART_SET 3
-#define PART_NUMBER 4
-#define PART_LOG_TIME 5
-#define PART_KEYS 6
-#define PART_COMMAND 7
-#define PART_COLUMNS 7
-
 /* Deleted in one transaction, at most. */
 #define DELETED_AT_ONCE 8
 
@@ -91,6 +84,7 @@ void
 paxos_part_reset(void)
 {
 	loaded = false;
+	paxos_references_reset();
 }
 
 /* ---- the table ---- */
@@ -180,23 +174,24 @@ paxos_part_begin(void)
 	scan = systable_beginscan(parts, InvalidOid, false, SnapshotSelf, 0, NULL);
 	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
 	{
-		px_node origin = (px_node) DatumGetInt32(paxos_own_value(parts, tuple, PART_ORIGIN));
-		uint64 incarnation = (uint64) paxos_own_int64(parts, tuple, PART_INCARNATION);
-		uint64 set = (uint64) paxos_own_int64(parts, tuple, PART_SET);
+		px_node origin = (px_node) DatumGetInt32(paxos_own_value(parts, tuple, PAXOS_PART_ORIGIN));
+		uint64 incarnation = (uint64) paxos_own_int64(parts, tuple, PAXOS_PART_INCARNATION);
+		uint64 set = (uint64) paxos_own_int64(parts, tuple, PAXOS_PART_SET);
 		px_part_set *e = find_or_add(origin, incarnation, set);
 
 		e->n++;
-		if (DatumGetInt32(paxos_own_value(parts, tuple, PART_KEYS)) == HOLDS_TABLES)
+		if (DatumGetInt32(paxos_own_value(parts, tuple, PAXOS_PART_KEYS)) == HOLDS_TABLES)
 		{
-			bytea *bytes = DatumGetByteaPP(paxos_own_value(parts, tuple, PART_COMMAND));
+			bytea *bytes = DatumGetByteaPP(paxos_own_value(parts, tuple, PAXOS_PART_COMMAND));
 			PaxosCommand command;
 
 			if (!paxos_command_decode(VARDATA_ANY(bytes), VARSIZE_ANY_EXHDR(bytes), &command))
 				elog(ERROR, "a part of a write set is damaged");
 			note_held(e, &command.u.part.body);
 		}
-		e->begins |= DatumGetInt32(paxos_own_value(parts, tuple, PART_NUMBER)) == 1;
-		e->log_time_us = Max(e->log_time_us, (uint64) paxos_own_int64(parts, tuple, PART_LOG_TIME));
+		e->begins |= DatumGetInt32(paxos_own_value(parts, tuple, PAXOS_PART_NUMBER)) == 1;
+		e->log_time_us =
+			Max(e->log_time_us, (uint64) paxos_own_int64(parts, tuple, PAXOS_PART_LOG_TIME));
 	}
 	systable_endscan(scan);
 	table_close(parts, NoLock);
@@ -220,12 +215,13 @@ static SysScanDesc
 begin_scan(Relation parts, Relation index, ScanKeyData *keys, px_node origin, uint64 incarnation,
 		   uint64 set, uint32 from)
 {
-	ScanKeyInit(&keys[0], PART_ORIGIN, BTEqualStrategyNumber, F_INT4EQ,
+	ScanKeyInit(&keys[0], PAXOS_PART_ORIGIN, BTEqualStrategyNumber, F_INT4EQ,
 				Int32GetDatum((int32) origin));
-	ScanKeyInit(&keys[1], PART_INCARNATION, BTEqualStrategyNumber, F_INT8EQ,
+	ScanKeyInit(&keys[1], PAXOS_PART_INCARNATION, BTEqualStrategyNumber, F_INT8EQ,
 				Int64GetDatum((int64) incarnation));
-	ScanKeyInit(&keys[2], PART_SET, BTEqualStrategyNumber, F_INT8EQ, Int64GetDatum((int64) set));
-	ScanKeyInit(&keys[3], PART_NUMBER, BTGreaterEqualStrategyNumber, F_INT4GE,
+	ScanKeyInit(&keys[2], PAXOS_PART_SET, BTEqualStrategyNumber, F_INT8EQ,
+				Int64GetDatum((int64) set));
+	ScanKeyInit(&keys[3], PAXOS_PART_NUMBER, BTGreaterEqualStrategyNumber, F_INT4GE,
 				Int32GetDatum((int32) from));
 	return systable_beginscan_ordered(parts, index, SnapshotSelf, 4, keys);
 }
@@ -237,8 +233,8 @@ delete_first(Relation parts, Relation index, px_node origin, uint64 incarnation,
 	ScanKeyData keys[4];
 	SysScanDesc scan = begin_scan(parts, index, keys, origin, incarnation, set, 1);
 	HeapTuple tuple = systable_getnext_ordered(scan, ForwardScanDirection);
-	bool there =
-		HeapTupleIsValid(tuple) && DatumGetInt32(paxos_own_value(parts, tuple, PART_NUMBER)) == 1;
+	bool there = HeapTupleIsValid(tuple) &&
+				 DatumGetInt32(paxos_own_value(parts, tuple, PAXOS_PART_NUMBER)) == 1;
 
 	if (there)
 		CatalogTupleDelete(parts, &tuple->t_self);
@@ -339,14 +335,15 @@ keep(const PaxosReplicated *r, px_part_set *e)
 	ScanKeyData keys[4];
 	SysScanDesc scan = begin_scan(parts, index, keys, e->origin, e->incarnation, e->set, 1);
 	HeapTuple tuple = systable_getnext_ordered(scan, ForwardScanDirection);
-	Datum values[PART_COLUMNS] = {0};
-	bool nulls[PART_COLUMNS] = {false};
-	bool replaces[PART_COLUMNS] = {false};
+	Datum values[PAXOS_PART_COLUMNS] = {0};
+	bool nulls[PAXOS_PART_COLUMNS] = {false};
+	bool replaces[PAXOS_PART_COLUMNS] = {false};
 
-	if (!HeapTupleIsValid(tuple) || DatumGetInt32(paxos_own_value(parts, tuple, PART_NUMBER)) != 1)
+	if (!HeapTupleIsValid(tuple) ||
+		DatumGetInt32(paxos_own_value(parts, tuple, PAXOS_PART_NUMBER)) != 1)
 		elog(ERROR, "the first part of a write set is missing");
-	values[PART_LOG_TIME - 1] = Int64GetDatum((int64) r->log_time_us);
-	replaces[PART_LOG_TIME - 1] = true;
+	values[PAXOS_PART_LOG_TIME - 1] = Int64GetDatum((int64) r->log_time_us);
+	replaces[PAXOS_PART_LOG_TIME - 1] = true;
 	CatalogTupleUpdate(parts, &tuple->t_self,
 					   heap_modify_tuple(tuple, RelationGetDescr(parts), values, nulls, replaces));
 	paxos_end_ordered(scan, NoLock);
@@ -355,7 +352,7 @@ keep(const PaxosReplicated *r, px_part_set *e)
 
 px_part_fate
 paxos_part_store(const PaxosReplicated *r, px_node origin, const PaxosSetPart *part, int version,
-				 const char *bytes, Size len)
+				 px_bytes bytes, uint32 offset)
 {
 	px_parts p = as_of(r);
 	px_part_set *e = find(r, origin, part->set);
@@ -363,9 +360,9 @@ paxos_part_store(const PaxosReplicated *r, px_node origin, const PaxosSetPart *p
 	int n_wanted = holds(&part->body) ? part->body.n_tables : 0;
 	int64_t *wanted = palloc(sizeof(int64_t) * Max(n_wanted, 1));
 	Relation parts;
-	Datum values[PART_COLUMNS];
-	bool nulls[PART_COLUMNS] = {false};
-	bytea *command;
+	Datum values[PAXOS_PART_COLUMNS];
+	bool nulls[PAXOS_PART_COLUMNS] = {false};
+	bytea *command = NULL;
 	int n_keys = 0;
 
 	if (part->number == PAXOS_PARTS_FORGET)
@@ -405,14 +402,19 @@ paxos_part_store(const PaxosReplicated *r, px_node origin, const PaxosSetPart *p
 	}
 	if (part->fragment != NULL && part->first_fragment == 0)
 		n_keys = CONTINUES;
-	command = cstring_to_text_with_len(bytes, (int) len);
-	values[PART_ORIGIN - 1] = Int32GetDatum((int32) origin);
-	values[PART_INCARNATION - 1] = Int64GetDatum((int64) e->incarnation);
-	values[PART_SET - 1] = Int64GetDatum((int64) e->set);
-	values[PART_NUMBER - 1] = Int32GetDatum((int32) part->number);
-	values[PART_LOG_TIME - 1] = Int64GetDatum((int64) r->log_time_us);
-	values[PART_KEYS - 1] = Int32GetDatum(n_keys);
-	values[PART_COMMAND - 1] = PointerGetDatum(command);
+
+	/* A node can go back to 1.3, which knows no references, until commands have a later format. */
+	if (version >= PAXOS_VERSION_1_4 && n_keys != HOLDS_TABLES)
+		command = paxos_reference_make(e, r->applied, offset, bytes);
+	if (command == NULL)
+		command = cstring_to_text_with_len((const char *) bytes.data, (int) bytes.len);
+	values[PAXOS_PART_ORIGIN - 1] = Int32GetDatum((int32) origin);
+	values[PAXOS_PART_INCARNATION - 1] = Int64GetDatum((int64) e->incarnation);
+	values[PAXOS_PART_SET - 1] = Int64GetDatum((int64) e->set);
+	values[PAXOS_PART_NUMBER - 1] = Int32GetDatum((int32) part->number);
+	values[PAXOS_PART_LOG_TIME - 1] = Int64GetDatum((int64) r->log_time_us);
+	values[PAXOS_PART_KEYS - 1] = Int32GetDatum(n_keys);
+	values[PAXOS_PART_COMMAND - 1] = PointerGetDatum(command);
 	parts = open_parts(NULL);
 	paxos_own_insert(parts, values, nulls);
 	table_close(parts, NoLock);
@@ -430,20 +432,28 @@ paxos_part_complete(const PaxosReplicated *r, px_node origin, uint64 set, uint32
 	return px_part_complete(&p, origin, set, n_parts);
 }
 
-/* A session reads its parts before it proposes the set, and so can find that they have been dropped. */
-static HeapTuple
-next_part(SysScanDesc scan, Relation parts, uint32 number)
-{
-	HeapTuple tuple = systable_getnext_ordered(scan, ForwardScanDirection);
+static void report_missing(uint32 number) pg_attribute_noreturn();
 
-	if (HeapTupleIsValid(tuple) &&
-		(uint32) DatumGetInt32(paxos_own_value(parts, tuple, PART_NUMBER)) == number)
-		return tuple;
+/* A session reads its parts before it proposes the set, and so can find that they have been dropped. */
+static void
+report_missing(uint32 number)
+{
 	if (MyBackendType != B_BACKEND)
 		elog(ERROR, "part %u of a write set is missing", number);
 	ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 					errmsg("parts of the transaction's write set were lost"),
 					errhint("The transaction might succeed if retried.")));
+}
+
+static HeapTuple
+next_part(SysScanDesc scan, Relation parts, uint32 number)
+{
+	HeapTuple tuple = systable_getnext_ordered(scan, ForwardScanDirection);
+
+	if (!HeapTupleIsValid(tuple) ||
+		(uint32) DatumGetInt32(paxos_own_value(parts, tuple, PAXOS_PART_NUMBER)) != number)
+		report_missing(number);
+	return tuple;
 }
 
 static PaxosSetPart
@@ -460,10 +470,13 @@ decode(const char *bytes, Size len, uint32 number)
 static PaxosSetPart
 decode_tuple(HeapTuple tuple, Relation parts, uint32 number, StringInfo whole)
 {
-	Datum stored = paxos_own_value(parts, tuple, PART_COMMAND);
-	bytea *bytes = DatumGetByteaPP(stored);
-	PaxosSetPart part = decode(VARDATA_ANY(bytes), VARSIZE_ANY_EXHDR(bytes), number);
+	Datum stored = paxos_own_value(parts, tuple, PAXOS_PART_COMMAND);
+	bytea *bytes = paxos_reference_follow(stored, SnapshotSelf);
+	PaxosSetPart part;
 
+	if (bytes == NULL)
+		report_missing(number);
+	part = decode(VARDATA_ANY(bytes), VARSIZE_ANY_EXHDR(bytes), number);
 	if (whole != NULL)
 		appendBinaryStringInfo(whole, part.fragment, (int) part.fragment_len);
 	if ((Pointer) bytes != DatumGetPointer(stored))
@@ -511,7 +524,7 @@ paxos_part_read(const PaxosReplicated *r, px_node origin, uint64 set, uint32 num
 	ScanKeyData scankeys[4];
 	SysScanDesc scan = begin_scan(parts, index, scankeys, origin, incarnation, set, number);
 	HeapTuple tuple = next_part(scan, parts, number);
-	int n_keys = DatumGetInt32(paxos_own_value(parts, tuple, PART_KEYS));
+	int n_keys = DatumGetInt32(paxos_own_value(parts, tuple, PAXOS_PART_KEYS));
 	bool wanted = keys ? n_keys > 0 : n_keys != CONTINUES;
 	PaxosSetPart part = {0};
 
@@ -610,7 +623,10 @@ paxos_part_sweep(const PaxosReplicated *r)
 	PopActiveSnapshot();
 	CommitTransactionCommand();
 	if (deleted < DELETED_AT_ONCE)
+	{
+		paxos_references_release(&sets[dead]);
 		forget_set(dead);
+	}
 	return true;
 }
 

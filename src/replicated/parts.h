@@ -25,11 +25,11 @@ extern void paxos_part_reset(void);
 
 /*
  * At its slot: keep the part that these bytes, a decoded command's, are of; or do with its set what
- * it says.
+ * it says.  They begin at 'offset' in the slot's value.
  */
 extern px_part_fate paxos_part_store(const PaxosReplicated *r, px_node origin,
-									 const PaxosSetPart *part, int version, const char *bytes,
-									 Size len);
+									 const PaxosSetPart *part, int version, px_bytes bytes,
+									 uint32 offset);
 
 /* Are all parts there? */
 extern bool paxos_part_complete(const PaxosReplicated *r, px_node origin, uint64 set,

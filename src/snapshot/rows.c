@@ -249,10 +249,12 @@ end_scan(PaxosRows *rows)
 }
 
 static void
-write_row(StringInfo out, Scanner *s)
+write_row(StringInfo out, Scanner *s, const PaxosRowsSpec *spec)
 {
 	for (int i = 0; i < s->n_columns; i++)
 		s->values[i] = slot_getattr(s->row, s->columns[i], &s->nulls[i]);
+	if (spec->rewrite != NULL)
+		spec->rewrite(s->values, spec->snapshot);
 	if (s->as_text)
 	{
 		write_text(out, s->n_columns, s->outputs, s->values, s->nulls);
@@ -290,7 +292,7 @@ write_rows(StringInfo out, Scanner *s, const PaxosRowsSpec *spec)
 		if (spec->has_limit && (px_slot) DatumGetInt64(s->row->tts_values[0]) > spec->limit)
 			continue;
 		MemoryContextSwitchTo(row_cxt);
-		write_row(out, s);
+		write_row(out, s, spec);
 		MemoryContextSwitchTo(s->cxt);
 		MemoryContextReset(row_cxt);
 		count++;

@@ -21,6 +21,8 @@ typedef struct PaxosRowsSpec
 	bool may_use_text; /* for a table whose values may have no binary form */
 	bool has_limit;    /* the first column is a slot, */
 	px_slot limit;     /* and rows above this one are left out */
+	void (*rewrite)(Datum *values,
+					Snapshot snapshot); /* if not NULL, changes each row that leaves */
 } PaxosRowsSpec;
 
 typedef struct PaxosRows PaxosRows;

@@ -84,6 +84,7 @@
 #include "logical/subscription_rows.h"
 #include "privileges/deparse.h"
 #include "replicated/database.h"
+#include "replicated/part_reference.h"
 #include "roles/deparse.h"
 #include "sequences/deparse.h"
 #include "sequences/ordered_catalog.h"
@@ -225,7 +226,8 @@ add_part(int64 table_id, Oid relid)
 			.snapshot = kept,
 			.may_use_text = table_id > PAXOS_LAST_OWN_TABLE_ID,
 			.has_limit = table_id == 0 && relid == paxos_internal_relid("configuration"),
-			.limit = kept_slot});
+			.limit = kept_slot,
+			.rewrite = relid == paxos_internal_relid("set_part") ? paxos_reference_expand : NULL});
 	parts = lappend(parts, part);
 	MemoryContextSwitchTo(old);
 	return part;
