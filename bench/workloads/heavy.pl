@@ -14,6 +14,9 @@ my $ROWS = $ENV{ROWS} // 2_000_000;
 my $PAUSE_US = 20_000;    # between two writes of a table, by whichever client
 my $SAMPLE_US = 200_000;
 
+# New rows with 80 random hexadecimal digits, which LZ4 cannot compress.
+my $RANDOM_ROWS = sprintf 'od -An -v -tx8 -w40 -N%d /dev/urandom | tr -d " " | nl -w1 -s,1, -v%d', 40 * int($ROWS / 2), 2 * $ROWS;
+
 my $dir = $ENV{PAXOS_WORK};
 my $conf = "shared_buffers = 512MB\nmax_wal_size = 2GB\n";
 STDOUT->autoflush(1);
@@ -30,7 +33,8 @@ my @statements = (
 	{ id => 'notnull', name => 'SET NOT NULL', sql => 'ALTER TABLE big ALTER t SET NOT NULL' },
 	{ id => 'delete', name => 'DELETE of half', sql => 'DELETE FROM big WHERE id % 2 = 0' },
 	{ id => 'copy', name => 'COPY of half', sql => "COPY big FROM PROGRAM 'seq -f %.0f,1,x @{[ $ROWS + 1 ]} @{[ int($ROWS * 1.5) ]}' (FORMAT csv)" },
-	{ id => 'verify', name => 'paxos_verify()', sql => "SELECT paxos_verify('big')", needs_extension => 1 });
+	{ id => 'verify', name => 'paxos_verify()', sql => "SELECT paxos_verify('big')", needs_extension => 1 },
+	{ id => 'random', name => 'COPY of random text', sql => "COPY big FROM PROGRAM '$RANDOM_ROWS' (FORMAT csv)" });
 
 my %selected = map { $_ => 1 } split /[ ,]+/, $ENV{STATEMENTS} // join ' ', map { $_->{id} } @statements;
 for my $id (keys %selected)
@@ -199,23 +203,34 @@ sub results_of
 	return (@results ? sprintf('%.0f', 1000 * max(map { $_->[0] } @results)) : '', sum0(map { $_->[1] } @results));
 }
 
+# The WAL that the node has written since this position, in MB, and divided by that of "postgres", if that has run before.
+sub wal_since
+{
+	my ($position, $node, $statement, $system) = @_;
+	my $bytes = $node->sql("SELECT pg_current_wal_insert_lsn() - '$position'");
+	$statement->{wal_of_postgres} = $bytes if $system eq 'postgres';
+	return (sprintf('%.1f', $bytes / 2**20), $statement->{wal_of_postgres} ? sprintf('%.2f', $bytes / $statement->{wal_of_postgres}) : '');
+}
+
 # Returns the figures of one line of the table.
 sub measure
 {
-	my ($statement, @nodes) = @_;
+	my ($system, $statement, @nodes) = @_;
 	$_->finish_sql($_->start_sql('CHECKPOINT'), 7200) for @nodes;
 	unlink "$dir/stop";
 	my @of_small = map { start(\&client, $_, 'small', scalar @nodes) } @nodes;
 	my @of_big = map { start(\&client, $_, 'big', scalar @nodes) } $statement->{same_table} ? @nodes : ();
 	my @watchers = map { start($_) } \&watch_memory, \&watch_disk;
 	my ($used, $written) = (processor_seconds(), megabytes_written());
+	my $position = $nodes[0]->sql('SELECT pg_current_wal_insert_lsn()');
 	my $took = run($statement->{sql}, @nodes);
 	($used, $written) = (processor_seconds() - $used, megabytes_written() - $written);
+	my @wal = wal_since($position, $nodes[0], $statement, $system);
 	open my $stop, '>', "$dir/stop" or die "stop: $!\n";
 	close $stop;
 	my ($small_wait, $small_errors) = results_of(@of_small);
 	my ($big_wait, $big_errors) = results_of(@of_big);
-	return ((map { sprintf '%.1f', $_ } $took, $used), int $written, $small_wait, $big_wait, $small_errors + $big_errors, map { scalar readline $_ } @watchers);
+	return ((map { sprintf '%.1f', $_ } $took, $used), int $written, @wal, $small_wait, $big_wait, $small_errors + $big_errors, map { scalar readline $_ } @watchers);
 }
 
 my @systems = (postgres => \&postgres, tables => sub { cluster(0) }, replicated => sub { cluster(1) });
@@ -223,8 +238,8 @@ my %system = @systems;
 my @wanted = @ARGV ? @ARGV : grep { !ref } @systems;
 $system{$_} or die "no system is called $_\n" for @wanted;
 
-print "$ROWS rows\n\n| system | statement | seconds | processor seconds, all servers | written to disk, MB | longest wait of another table's writer, ms ",
-  "| of a writer of other rows, ms | writes that failed | private memory of the largest process, MB | longest flush of the disk, ms |\n| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |\n";
+print "$ROWS rows\n\n| system | statement | seconds | processor seconds, all servers | written to disk, MB | WAL of one server, MB | relative to postgres | longest wait of another table's writer, ms ",
+  "| of a writer of other rows, ms | writes that failed | private memory of the largest process, MB | longest flush of the disk, ms |\n| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |\n";
 for my $name (@wanted)
 {
 	my ($c, $using, @nodes) = $system{$name}->();
@@ -237,7 +252,7 @@ for my $name (@wanted)
 		next if $statement->{needs_extension} && $using eq '';
 		if ($selected{ $statement->{id} })
 		{
-			print '| ', join(' | ', $name, $statement->{name}, measure($statement, @nodes)), " |\n";
+			print '| ', join(' | ', $name, $statement->{name}, measure($name, $statement, @nodes)), " |\n";
 			run($statement->{then}, @nodes) if $statement->{then};
 		}
 		elsif ($statement->{id} eq 'insert')
