@@ -22,7 +22,7 @@ my $rows = sub { "SELECT 2 * i, 2 * i, 0, $NOTE FROM generate_series(0, $_[0] - 
 $n1->sql(<<"END");
 CREATE TABLE account (id int, code int, n int, note text, extra text, PRIMARY KEY (id) INCLUDE (note) $SPARSE) USING paxos $SPARSE;
 CREATE INDEX by_code ON account (code) INCLUDE (note) $SPARSE;
-INSERT INTO account ${\ $rows->(14 * $ROWS)};
+INSERT INTO account ${\ $rows->(17 * $ROWS)};
 CREATE TABLE bag (id int, code int, n int, note text) USING paxos $SPARSE;
 CREATE INDEX ON bag (id);
 INSERT INTO bag ${\ $rows->($ROWS)};
@@ -133,6 +133,14 @@ reads_overlap('partitions', $ROWS);
 
 apply_cold('UPDATE coded SET n = 1');
 reads_overlap("a user's function in the key's domain and in an index", $ROWS);
+
+# ---- a parallel apply worker ----
+
+my $from = $n3->log_size;
+$disk->slow(2, @files);
+$n1->sql("SET paxos.parallel_apply_threshold = '1MB'; UPDATE account SET extra = repeat('z', 5000) WHERE id IN (" . key_list(3 * $ROWS) . ')');
+reads_overlap('a heavy set', 3 * $ROWS);
+ok(PaxosCluster::poll('the worker', sub { $n3->log_since($from) =~ /parallel apply: committed/ }), 'which a worker has applied');
 
 # ---- sessions ----
 
