@@ -145,25 +145,37 @@ is_about_a_row(const ErrorData *error)
 		   category == ERRCODE_INTEGRITY_CONSTRAINT_VIOLATION;
 }
 
+/* SQL and procedural languages add a context of their own.  A function in C can reach them through a domain. */
+static void
+note_depth(void *is_nested)
+{
+	*(bool *) is_nested = error_context_stack->arg != is_nested;
+}
+
 /*
  * The source cannot run in a subtransaction, because its buffer pins would belong to that.  After an error it is not
- * called again, and the abort cleans up.  The rows before must not be stored under a role that the error has left behind.
+ * called again, and the abort cleans up.  The rows before must not be stored under what an interrupted function has left
+ * behind: its role, settings, snapshot or SPI connection.
  */
 static void
 fill_or_hold_error(PaxosReader *reader)
 {
 	Oid user[2];
 	int security[2];
+	bool is_nested = false;
+	ErrorContextCallback depth = {error_context_stack, note_depth, &is_nested};
 	ErrorData *error;
 
 	GetUserIdAndSecContext(&user[0], &security[0]);
 	paxos_reading_ahead = true;
+	error_context_stack = &depth;
 	error = paxos_intercept_error(fill_batch, reader);
+	error_context_stack = depth.previous;
 	paxos_reading_ahead = false;
 	if (error == NULL)
 		return;
 	GetUserIdAndSecContext(&user[1], &security[1]);
-	if (!is_about_a_row(error) || user[0] != user[1] || security[0] != security[1])
+	if (!is_about_a_row(error) || is_nested || user[0] != user[1] || security[0] != security[1])
 		ReThrowError(error);
 	LWLockReleaseAll();
 	reader->source->ExecProcNode = next_row;

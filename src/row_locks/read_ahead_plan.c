@@ -22,8 +22,10 @@
 #include "nodes/nodeFuncs.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
+#include "utils/memutils.h"
 #include "utils/rel.h"
 #include "utils/syscache.h"
+#include "utils/typcache.h"
 
 #include "base/builtin_call.h"
 #include "base/compat.h"
@@ -77,11 +79,33 @@ function_forbids(Oid function, void *found)
 	return !harmless;
 }
 
+static bool expression_forbids(Node *node, Found *found);
+
+/* The plan does not show the functions that a domain's constraints call. */
+static bool
+domain_forbids(Oid domain, Found *found)
+{
+	MemoryContext old = MemoryContextSwitchTo(
+		AllocSetContextCreate(CurrentMemoryContext, "paxos domain", ALLOCSET_SMALL_SIZES));
+	DomainConstraintRef *ref = palloc(sizeof(DomainConstraintRef));
+	bool forbids = false;
+	ListCell *lc;
+
+	InitDomainConstraintRef(domain, ref, CurrentMemoryContext, false);
+	foreach (lc, ref->constraints)
+		forbids |=
+			expression_forbids((Node *) lfirst_node(DomainConstraintState, lc)->check_expr, found);
+	MemoryContextDelete(MemoryContextSwitchTo(old));
+	return forbids;
+}
+
 static bool
 expression_forbids(Node *node, Found *found)
 {
 	if (node == NULL)
 		return false;
+	if (IsA(node, CoerceToDomain) && domain_forbids(exprType(node), found))
+		return true;
 	found->draws |= IsA(node, NextValueExpr);
 
 	/* These change when the statement changes or locks the row. */

@@ -4,7 +4,8 @@
 # Fails without each of these:
 #	locks are kept ahead (paxos_keep_next_locks) ("round trips")
 #	a row that is read ahead joins no queue (paxos_reading_ahead) ("the newest versions")
-#	an error of the source is held back (fill_or_hold_error) ("the first error")
+#	an error of the source is held back (fill_or_hold_error) ("the first error"), unless it is nested ("interrupted")
+#	the constraints of domains count as calls (domain_forbids) ("sees the earlier rows")
 #	numbers are not drawn early if that can be seen (draws_unseen) ("currval")
 #	the key of a child is locked although nobody waits (paxos_row_locks_request_unawaited) ("the same line")
 use strict;
@@ -33,6 +34,12 @@ CREATE UNIQUE INDEX ON ratio ((1000 / n));
 CREATE TABLE orders (id int PRIMARY KEY);
 CREATE TABLE line (orders int REFERENCES orders, number int, PRIMARY KEY (orders, number));
 CREATE TABLE loose (orders int REFERENCES orders DEFERRABLE, number int, PRIMARY KEY (orders, number));
+CREATE FUNCTION is_item(int) RETURNS bool LANGUAGE plpgsql AS 'BEGIN RETURN EXISTS (SELECT FROM item WHERE id = $1); END';
+CREATE DOMAIN item_id AS int CHECK (is_item(VALUE));
+CREATE DOMAIN positive AS int CHECK (VALUE > 0);
+CREATE FUNCTION divides(int) RETURNS bool LANGUAGE plpgsql IMMUTABLE AS 'BEGIN RETURN 12 % $1 = 0; END';
+CREATE DOMAIN divisor AS int CHECK (divides(VALUE));
+CREATE TYPE fraction AS (below divisor);
 INSERT INTO item (id) SELECT generate_series(1, 3000);
 INSERT INTO person (email) SELECT 'old' || i FROM generate_series(1, 100) i;
 INSERT INTO split SELECT generate_series(1, 100);
@@ -70,6 +77,7 @@ my $values = join ', ', map { "($_)" } 5001 .. 5100;
 for (
 	[ 1, 100, 'INSERT INTO event (n) SELECT generate_series(1, 100)' ],
 	[ 1, 100, "INSERT INTO item VALUES $values" ],
+	[ 1, 100, 'INSERT INTO item SELECT i::positive FROM generate_series(5001, 5100) i' ],
 	[ 1, 100, 'UPDATE item SET n = n + 1 WHERE id <= 100' ],
 	[ 1, 100, 'DELETE FROM item WHERE id BETWEEN 101 AND 200' ],
 	[ 1, 100, 'UPDATE item SET n = 1, id = -id WHERE id BETWEEN 201 AND 300' ],
@@ -94,9 +102,18 @@ is(join(' ', sort split /\n/, $output), '501|1002|501 502|1004|502 503|1006|503'
 
 like((far('INSERT INTO item SELECT i, 1 / (i - 3) FROM generate_series(-1, 5) i'))[0], qr/23505/, 'the first error is that of the first row');
 like((far('INSERT INTO item SELECT -i, 1 / (i - 3) FROM generate_series(1, 5) i'))[0], qr/22012/, 'an error of the source is raised in its turn');
+like((far(<<'SQL'))[0], qr/22012/, 'an error that has interrupted a function is not held back');
+DO $$ DECLARE last int; BEGIN
+	INSERT INTO item SELECT -1 - i, (jsonb_populate_record(NULL::fraction, jsonb_build_object('below', 1 - i))).below
+	FROM generate_series(0, 1) i RETURNING id INTO last;
+END $$;
+SELECT
+SQL
 like((far('INSERT INTO ratio SELECT generate_series(-3, 3)'))[0], qr/23514/, 'a constraint is checked before an index expression');
 is((far(q{INSERT INTO person (email) SELECT i FROM generate_series(1, 4) i RETURNING id = currval('person_id_seq')}))[0],
 	"t\nt\nt\nt", 'currval() is that of each row');
+is((far('INSERT INTO item SELECT i, (i - 1)::item_id FROM generate_series(3001, 3003) i RETURNING n'))[0],
+	"3000\n3001\n3002", "a function in a domain's constraint sees the earlier rows");
 
 # A statement that waits has locked the rows before, and no others.
 my $first = 600;
