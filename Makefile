@@ -118,6 +118,12 @@ endif
 include $(PGXS)
 SHLIB_LINK += $(filter -lssl -lcrypto,$(LIBS))
 
+# Every statement passes many small functions of the library.  Since version 16, PGXS has them called directly by itself.
+ifeq ($(PORTNAME)-$(MAJORVERSION),linux-15)
+$(OBJS): override CFLAGS += -fno-semantic-interposition
+SHLIB_LINK += -Wl,-Bsymbolic-functions
+endif
+
 # A directory of their own: names such as "errors.md" are anybody's.
 docmoduledir := paxos_ext
 

@@ -137,7 +137,8 @@ paxos_table_locks_after_locks(bool committed)
 	if (committed && OidIsValid(kept_table))
 		return;
 	kept_table = InvalidOid; /* an abort releases session-level locks, too */
-	paxos_table_locks_release(TopSubTransactionId);
+	if (table_locks != NIL)
+		paxos_table_locks_release(TopSubTransactionId);
 	paxos_link_end_transaction();
 }
 
