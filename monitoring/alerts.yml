@@ -102,4 +102,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The log of {{ $labels.instance }} takes {{ $value | humanize1024 }}B'
-          description: "A member that can be reached does not apply its log, or a transaction has been open for hours."
+          description: "A member that can be reached does not apply its log, or a transaction is huge or hours old."

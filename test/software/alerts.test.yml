@@ -130,7 +130,7 @@ tests:
           - exp_labels: {severity: warning, job: c, instance: db1}
             exp_annotations:
               summary: "The log of db1 takes 2.794GiB"
-              description: "A member that can be reached does not apply its log, or a transaction has been open for hours."
+              description: "A member that can be reached does not apply its log, or a transaction is huge or hours old."
       - eval_time: 5m
         alertname: PaxosElections
         exp_alerts:
