@@ -30,9 +30,9 @@
 #include "tables/readable.h"
 #include "tables/table.h"
 
-/* paxos.node has the cluster id, which is the key of digests (admin/cluster_key.c). */
+/* paxos.node has the cluster id, which is the key of digests (admin/cluster_key.c).  Subscriptions have passwords. */
 static const char *const protected_tables[] = {
-	"change",  "log_entry", "node",    "notification", "replicated",
+	"change",  "log_entry", "node",    "notification", "replicated", "replicated_subscription",
 	"request", "set_part",  "setting", "verification", "window"};
 
 static Oid protected_oids[2 * lengthof(protected_tables)];
@@ -107,7 +107,7 @@ paxos_own_reads_permitted(List *permissions, bool report)
 			(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 			 errmsg("permission denied for table %s", get_rel_name(p->relid)),
 			 errdetail(
-				 "The table holds data of all consensus tables.  Only superusers, and "
+				 "The table holds secrets, or data of all consensus tables.  Only superusers, and "
 				 "members of \"pg_read_all_data\" with the BYPASSRLS attribute, may read it."),
 			 errhint("Use paxos_changes(), paxos_outcome(), or the views of schema \"paxos\".")));
 	}

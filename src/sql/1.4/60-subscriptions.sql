@@ -34,7 +34,8 @@ COMMENT ON COLUMN paxos.replicated_subscription_state.state_lsn IS 'as srsublsn 
 COMMENT ON COLUMN paxos.replicated_subscription_state.lsn IS 'the position on the publisher up to which changes are committed';
 COMMENT ON COLUMN paxos.replicated_subscription_state.slot_name IS 'during an initial copy, its replication slot on the publisher';
 
--- Connection strings contain passwords, so default privileges must not open the tables either.
+-- Connection strings contain passwords, so neither pg_stats nor default privileges may show them.
+ALTER TABLE paxos.replicated_subscription ALTER COLUMN options SET STATISTICS 0;
 REVOKE ALL ON paxos.replicated_subscription, paxos.replicated_subscription_state FROM PUBLIC;
 DO $$
 DECLARE
