@@ -455,6 +455,18 @@ paxos_sequence_show_position(Oid sequence, px_sequence_position position)
 	UnlockRelationOid(sequence, RowExclusiveLock);
 }
 
+px_sequence_position
+paxos_sequence_leave_one(Oid sequence, px_sequence_position position)
+{
+	FormData_pg_sequence s = paxos_sequence_options(sequence);
+	int64 next;
+
+	if (!s.seqcycle && (pg_add_s64_overflow(position.value, s.seqincrement, &next) ||
+						next > s.seqmax || next < s.seqmin))
+		position.called = false;
+	return position;
+}
+
 void
 paxos_sequence_raise(Oid sequence, int64 least)
 {

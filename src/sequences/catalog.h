@@ -64,6 +64,9 @@ extern void paxos_sequence_set_position(Oid sequence, px_sequence_position posit
 /* The same for readers of an ordered sequence.  Does nothing while a transaction alters it. */
 extern void paxos_sequence_show_position(Oid sequence, px_sequence_position position);
 
+/* The position, or the one before if that is the end.  A subscription draws from the relation (sequences/subscriber_defaults.c). */
+extern px_sequence_position paxos_sequence_leave_one(Oid sequence, px_sequence_position position);
+
 /* What the catalog says of a sequence. */
 extern FormData_pg_sequence paxos_sequence_options(Oid sequence);
 

@@ -77,7 +77,9 @@ apply_range(const List *parameters)
 
 	/* Until this commits, other nodes may ask where the relation stood when it was interleaved. */
 	if (range.term > 1 || !sequence.state.start_unknown)
-		paxos_sequence_show_position(sequence.relid, px_sequence_bound(&sequence.state, &range));
+		paxos_sequence_show_position(
+			sequence.relid,
+			paxos_sequence_leave_one(sequence.relid, px_sequence_bound(&sequence.state, &range)));
 }
 
 static void

@@ -34,6 +34,7 @@
 #include "hooks/call_rewrite.h"
 #include "sequences/alter.h"
 #include "sequences/calls.h"
+#include "sequences/catalog.h"
 #include "sequences/ordered_catalog.h"
 #include "sequences/subscriber_defaults.h"
 #include "tables/table.h"
@@ -204,6 +205,17 @@ evaluate(Default *d, bool *isnull)
 	return ExecEvalExpr(d->state, &scratch, isnull);
 }
 
+/* The relation is ahead of the cluster's sequence, and PostgreSQL would fail at its end although numbers are left. */
+static void
+keep_from_ending(Oid sequence)
+{
+	px_sequence_position position = paxos_sequence_position(sequence);
+	px_sequence_position kept = paxos_sequence_leave_one(sequence, position);
+
+	if (kept.called != position.called)
+		paxos_sequence_set_position(sequence, kept);
+}
+
 /* PostgreSQL locks a sequence once in a transaction, unless it has forgotten the sequence. */
 static void
 close_sequences(const List *sequences)
@@ -244,6 +256,7 @@ paxos_subscriber_defaults(Oid subscription, const TriggerData *trigger)
 				refuse(lfirst_oid(ls), "The defaults of several columns use it.",
 					   "Move the call into a function written in PL/pgSQL.");
 			used = lappend_oid(used, lfirst_oid(ls));
+			keep_from_ending(lfirst_oid(ls));
 		}
 		value = evaluate(d, &isnull);
 		row = heap_modify_tuple_by_cols(row, RelationGetDescr(trigger->tg_relation), 1, &d->attnum,
