@@ -64,6 +64,7 @@
 #include "leases/cascade.h"
 #include "logical/holder.h"
 #include "logical/subscribed.h"
+#include "logical/subscription_apply.h"
 #include "logical/unpublished.h"
 #include "reads/definitions.h"
 #include "reads/read_consistency.h"
@@ -343,6 +344,7 @@ static PaxosAccessHandler *const change_chain[] = {
 	paxos_effect_access,
 	paxos_reindex_access,
 	paxos_subscribed_access,
+	paxos_subscriptions_access,
 	paxos_index_entry_access,
 	paxos_index_builder_access, /* from here on, a handler can make the new object visible */
 	paxos_index_build_access,

@@ -9,12 +9,17 @@
  */
 #include "postgres.h"
 
+#include "access/table.h"
 #include "access/xact.h"
+#include "catalog/pg_class.h"
 #include "catalog/pg_subscription.h"
 #include "catalog/pg_subscription_rel.h"
+#include "utils/builtins.h"
 #include "utils/lsyscache.h"
 
 #include "acceptor/configuration.h"
+#include "base/catalog_scan.h"
+#include "base/own_scan.h"
 #include "base/shmem.h"
 #include "logical/subscribed.h"
 #include "logical/subscription_apply.h"
@@ -177,4 +182,30 @@ paxos_subscriptions_leave(bool become_local)
 	}
 	(void) paxos_subscriptions_clear();
 	CommandCounterIncrement();
+}
+
+/*
+ * DROP EXTENSION.  A subscription that stayed would be a local one, and take the publisher's slot from the cluster.  The
+ * table's index and TOAST table have gone by now.
+ */
+void
+paxos_subscriptions_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id,
+						   void *arg)
+{
+	Relation rel;
+	ListCell *lc;
+
+	if (access != OAT_DROP || class_id != RelationRelationId || sub_id != 0 ||
+		object_id != paxos_internal_relid(PAXOS_SUBSCRIPTIONS_TABLE))
+		return;
+	rel = table_open(object_id, AccessShareLock);
+	foreach (lc, paxos_scan_all(object_id, NULL))
+	{
+		Datum name = paxos_own_value(rel, lfirst(lc), get_attnum(object_id, "name"));
+		Oid oid = get_subscription_oid(TextDatumGetCString(name), true);
+
+		if (OidIsValid(oid))
+			paxos_subscription_remove(oid);
+	}
+	table_close(rel, AccessShareLock);
 }

@@ -5,6 +5,8 @@
 #ifndef PAXOS_LOGICAL_SUBSCRIPTION_APPLY_H
 #define PAXOS_LOGICAL_SUBSCRIPTION_APPLY_H
 
+#include "catalog/objectaccess.h"
+
 #include "logical/subscription_rows.h"
 
 /* Of another transaction than the current one. */
@@ -21,5 +23,8 @@ extern void paxos_subscriptions_reload(const List *before);
 
 /* This node leaves its cluster.  They are dropped here, or become local. */
 extern void paxos_subscriptions_leave(bool become_local);
+
+extern void paxos_subscriptions_access(ObjectAccessType access, Oid class_id, Oid object_id,
+									   int sub_id, void *arg);
 
 #endif /* PAXOS_LOGICAL_SUBSCRIPTION_APPLY_H */

@@ -60,6 +60,25 @@ begin_change(bool is_new)
 	paxos_ddl_note_issued();
 }
 
+/*
+ * A member would have to disable its local subscription of that name (logical/subscription_catalog.c).  What it has under a name
+ * that this transaction has freed is a replicated one.
+ */
+static const char *
+namesake(const char *name)
+{
+	const char *answer;
+
+	if (paxos_subscription_by_name(name) != NULL || paxos_subscription_name_is_sent(name))
+		return NULL;
+	answer = paxos_ddl_first_answer(
+		"SELECT 'a local subscription has it' FROM (SELECT $1::pg_catalog.uuid, $2::int, $3::int) AS caller,"
+		" pg_catalog.pg_subscription s JOIN pg_catalog.pg_database d ON d.oid = s.subdbid"
+		" WHERE s.subname = $4::pg_catalog.name AND d.datname = pg_catalog.current_database()",
+		name);
+	return answer != NULL ? psprintf("The name is taken on %s.", answer) : NULL;
+}
+
 /* Why the subscription cannot be replicated, as a sentence; or NULL. */
 static const char *
 obstacle(Oid oid, const PaxosSubscription *s)
@@ -87,7 +106,7 @@ obstacle(Oid oid, const PaxosSubscription *s)
 							paxos_relation_name(entry->relid)),
 					 errhint("Commit the table first.")));
 	}
-	return NULL;
+	return namesake(s->name);
 }
 
 static void
@@ -347,7 +366,18 @@ paxos_subscription_statement(PaxosUtility *u)
 	return name != NULL && change(u, name);
 }
 
-/* The transaction has changed the row of pg_subscription, which keeps the learner out. */
+/* REASSIGN OWNED in another database changes the owner on this node only.  It is then repeated in this one, and finds nothing. */
+static bool
+has_other_owner(Oid oid, const PaxosSubscription *s)
+{
+	PaxosSubscription here = *s;
+
+	if (!SearchSysCacheExists1(SUBSCRIPTIONOID, ObjectIdGetDatum(oid)))
+		return false;
+	paxos_subscription_describe(oid, &here);
+	return here.owner != s->owner && here.owner != PAXOS_LOCAL_OWNER;
+}
+
 void
 paxos_subscriptions_send_owners(void)
 {
@@ -359,10 +389,14 @@ paxos_subscriptions_send_owners(void)
 		const PaxosSubscription *s = lfirst(lc);
 		Oid oid = get_subscription_oid(s->name, true);
 
-		if (!paxos_subscription_is_changed(oid))
+		if (!paxos_subscription_is_changed(oid) && !has_other_owner(oid, s))
+			continue;
+		paxos_subscription_lock(oid, AccessExclusiveLock);
+		s = paxos_subscription_by_id(s->id);
+		if (s == NULL)
 			continue;
 		begin_change(false);
-		send_definition(oid, paxos_subscription_by_id(s->id));
+		send_definition(oid, s);
 	}
 }
 

@@ -33,16 +33,36 @@ typedef struct Key
 
 static List *keys = NIL;
 
+static uint64
+key_of(const char *name, int64 id, int64 table_id)
+{
+	uint64 digest = paxos_digest_text(paxos_digest_text(0, PAXOS_SUBSCRIPTIONS_TABLE), name);
+
+	return paxos_digest_fold(paxos_digest_fold(digest, id), table_id);
+}
+
 static void
 add_key(const char *name, int64 id, int64 table_id, PaxosHold hold)
 {
 	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
-	uint64 digest = paxos_digest_text(paxos_digest_text(0, PAXOS_SUBSCRIPTIONS_TABLE), name);
 	Key *key = palloc(sizeof(Key));
 
-	*key = (Key){paxos_digest_fold(paxos_digest_fold(digest, id), table_id), hold};
+	*key = (Key){key_of(name, id, table_id), hold};
 	keys = lappend(keys, key);
 	MemoryContextSwitchTo(caller);
+}
+
+bool
+paxos_subscription_name_is_sent(const char *name)
+{
+	ListCell *lc;
+
+	foreach (lc, keys)
+	{
+		if (((const Key *) lfirst(lc))->key == key_of(name, 0, 0))
+			return true;
+	}
+	return false;
 }
 
 void

@@ -27,4 +27,7 @@ extern void paxos_subscription_put_keys(PaxosPartRows *rows);
 extern void paxos_subscription_check_sent(void);
 extern void paxos_subscription_forget_keys(void);
 
+/* Whether this transaction has changed or dropped a subscription of that name. */
+extern bool paxos_subscription_name_is_sent(const char *name);
+
 #endif /* PAXOS_LOGICAL_SUBSCRIPTION_SEND_H */
