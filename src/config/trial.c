@@ -21,8 +21,11 @@
 #include "utils/builtins.h"
 
 #include "base/error.h"
-#include "config/trial.h"
+#include "base/sql_function.h"
+#include "config/server.h"
 #include "ddl/deparse/query.h"
+
+PG_FUNCTION_INFO_V1(paxos_sql_try_setting);
 
 #define LINE_BYTES 1024
 
@@ -37,12 +40,11 @@ static const char *const lines_query =
 	" ORDER BY rank, seqno";
 
 static void
-write_settings(const char *path, const char *name, const char *value)
+write_settings(const char *path, FunctionCallInfo fcinfo)
 {
 	Oid types[] = {TEXTOID, TEXTOID};
-	Datum arguments[] = {CStringGetTextDatum(name),
-						 CStringGetTextDatum(value != NULL ? value : "")};
-	List *lines = paxos_ddl_texts(lines_query, 2, types, arguments, value != NULL ? "  " : " n");
+	Datum arguments[] = {PG_GETARG_DATUM(0), PG_GETARG_DATUM(1)};
+	List *lines = paxos_ddl_texts(lines_query, 2, types, arguments, PG_ARGISNULL(1) ? " n" : "  ");
 	FILE *file = AllocateFile(path, "w");
 	bool written = file != NULL;
 	ListCell *lc;
@@ -90,13 +92,17 @@ run_server(const char *directory, const char *asked)
 	return pchomp(line);
 }
 
-char *
-paxos_setting_try(const char *name, const char *value, const char *asked)
+/* paxos.try_setting(name, value, asked) */
+Datum
+paxos_sql_try_setting(PG_FUNCTION_ARGS)
 {
 	char parent[MAXPGPATH];
 	char *directory;
 	char *volatile answer = NULL;
 
+	paxos_settings_require_superuser();
+	paxos_require_argument(fcinfo, 0, "name");
+	paxos_require_argument(fcinfo, 2, "asked");
 	TempTablespacePath(parent, DEFAULTTABLESPACE_OID);
 	directory = psprintf("%s/%s%d.setting" INT64_FORMAT, parent, PG_TEMP_FILE_PREFIX, MyProcPid,
 						 (int64) MyStartTimestamp);
@@ -106,13 +112,13 @@ paxos_setting_try(const char *name, const char *value, const char *asked)
 		PathNameCreateTemporaryDir(directory, psprintf("%s/global", directory));
 		link_file(directory, "PG_VERSION");
 		link_file(directory, "global/pg_control");
-		write_settings(psprintf("%s/postgresql.conf", directory), name, value);
-		answer = run_server(directory, asked);
+		write_settings(psprintf("%s/postgresql.conf", directory), fcinfo);
+		answer = run_server(directory, text_to_cstring(PG_GETARG_TEXT_PP(2)));
 	}
 	PG_FINALLY();
 	{
 		(void) rmtree(directory, true); /* PathNameDeleteTemporaryDir() leaves links */
 	}
 	PG_END_TRY();
-	return answer;
+	PG_RETURN_TEXT_P(cstring_to_text(answer));
 }

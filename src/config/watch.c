@@ -12,29 +12,42 @@
 
 #include "access/table.h"
 #include "access/xact.h"
+#include "executor/spi.h"
 #include "miscadmin.h"
 #include "port/pg_bswap.h"
 #include "postmaster/bgworker.h"
+#include "storage/lmgr.h"
 #include "storage/shmem.h"
 #include "tcop/tcopprot.h"
+#include "utils/builtins.h"
+#include "utils/guc.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
+#include "acceptor/caller.h"
 #include "acceptor/configuration.h"
 #include "base/alarm.h"
 #include "base/clusters.h"
+#include "base/own_scan.h"
+#include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/version.h"
 #include "base/worker.h"
 #include "config/certificates.h"
-#include "config/share.h"
-#include "config/store.h"
 #include "config/watch.h"
 #include "session/mailbox.h"
 #include "tables/table.h"
 
 #define LOOK_US UINT64CONST(3000000)
+
+/* While "paxosctl run" sets this, it rewrites postgresql.auto.conf itself. */
+#define STAGE_SETTING "paxosctl.stage"
+
+#define COLUMN_NAME 1
+#define COLUMN_VERSION 3
+#define COLUMN_ERROR 4
 
 PGDLLEXPORT void paxos_settings_main(Datum arg);
 
@@ -76,6 +89,28 @@ paxos_config_receive(px_node from, const char *data, uint32 len)
 		pg_atomic_write_u64(&digests->foreign, pg_ntoh64(digest));
 }
 
+bool
+paxos_shares_settings_with(px_node node)
+{
+	bool connected = false;
+
+	LWLockAcquire(paxos_proposer_lock, LW_SHARED);
+	for (int i = 0; i < paxos_shared->n_peers; i++)
+		connected |= paxos_shared->peers[i].node == node && paxos_shared->peers[i].connected;
+	LWLockRelease(paxos_proposer_lock);
+	return connected && node != paxos_shared->node_id &&
+		   paxos_peer_memory_version(node) >= PAXOS_VERSION_1_4;
+}
+
+bool
+paxos_adopts_settings(void)
+{
+	const char *stage = GetConfigOption(STAGE_SETTING, true, false);
+
+	return paxos_member_here() && (stage == NULL || stage[0] == '\0') &&
+		   OidIsValid(paxos_internal_relid(PAXOS_SETTING_TABLE));
+}
+
 void
 paxos_settings_main(Datum arg)
 {
@@ -86,33 +121,12 @@ paxos_settings_main(Datum arg)
 	paxos_worker_secure();
 	StartTransactionCommand();
 	PushActiveSnapshot(GetTransactionSnapshot());
-	paxos_settings_fetch();
+	SPI_connect();
+	if (paxos_adopts_settings())
+		(void) SPI_execute("SELECT paxos.fetch_settings(0)", false, 0);
+	SPI_finish();
 	PopActiveSnapshot();
 	CommitTransactionCommand();
-}
-
-/* False if the last one is still running, or there is no room. */
-static bool
-start_worker(void)
-{
-	static BackgroundWorkerHandle *handle = NULL;
-	BackgroundWorker worker = *MyBgworkerEntry;
-	MemoryContext old;
-	pid_t pid;
-
-	if (handle != NULL && GetBackgroundWorkerPid(handle, &pid) != BGWH_STOPPED)
-		return false;
-	if (handle != NULL)
-		pfree(handle);
-	handle = NULL;
-	worker.bgw_restart_time = BGW_NEVER_RESTART;
-	strlcpy(worker.bgw_function_name, "paxos_settings_main", sizeof(worker.bgw_function_name));
-	strlcpy(worker.bgw_type, "paxos settings", sizeof(worker.bgw_type));
-	strlcpy(worker.bgw_name, "paxos settings", sizeof(worker.bgw_name));
-	old = MemoryContextSwitchTo(TopMemoryContext);
-	(void) RegisterDynamicBackgroundWorker(&worker, &handle);
-	MemoryContextSwitchTo(old);
-	return handle != NULL;
 }
 
 static void
@@ -137,20 +151,21 @@ look_at_settings(List *members)
 	static TimestampTz tried_after = 0; /* this reload */
 	Relation rel = paxos_open_internal(PAXOS_SETTING_TABLE, AccessShareLock);
 	uint64 foreign = pg_atomic_exchange_u64(&digests->foreign, 0);
+	SysScanDesc scan = paxos_own_scan(rel, InvalidOid, 0, NULL);
 	uint64 digest = 0;
 	StringInfoData rejected;
-	ListCell *lc;
+	HeapTuple row;
 
 	initStringInfo(&rejected);
-	foreach (lc, paxos_settings_read(rel))
+	while ((row = systable_getnext(scan)) != NULL)
 	{
-		const PaxosSetting *setting = lfirst(lc);
-
-		digest = px_fold(digest, (uint64) setting->version) | 1;
-		if (setting->error != NULL)
-			appendStringInfo(&rejected, "%s%s", rejected.len > 0 ? ", " : "", setting->name);
+		/* A sum, because the order of the rows differs between nodes. */
+		digest += px_fold(0, (uint64) paxos_own_int64(rel, row, COLUMN_VERSION)) | 1;
+		if (!heap_attisnull(row, COLUMN_ERROR, NULL))
+			appendStringInfo(&rejected, "%s%s", rejected.len > 0 ? ", " : "",
+							 TextDatumGetCString(paxos_own_value(rel, row, COLUMN_NAME)));
 	}
-	table_close(rel, AccessShareLock);
+	systable_endscan(scan);
 	announce(members, digest);
 
 	/* Every role can read an alarm, so it has neither values nor errors. */
@@ -160,10 +175,14 @@ look_at_settings(List *members)
 			psprintf("this server rejects the cluster's value for %s", rejected.data));
 	else
 		(void) paxos_alarm_clear(PAXOS_ALARM_SETTING, 0);
+
+	/* Whoever is fetching holds a lock that conflicts with this one. */
 	if (((foreign != 0 && foreign != digest) ||
 		 (rejected.len > 0 && tried_after != PgReloadTime)) &&
-		start_worker())
+		ConditionalLockRelationOid(RelationGetRelid(rel), ShareLock) &&
+		paxos_worker_launch("paxos settings", "paxos_settings_main"))
 		tried_after = PgReloadTime;
+	table_close(rel, AccessShareLock);
 }
 
 static void

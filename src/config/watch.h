@@ -7,6 +7,14 @@
 
 #include "core/px_base.h"
 
+#define PAXOS_SETTING_TABLE "setting"
+
+/* Does this node have a connection to that other member, and does that know shared settings? */
+extern bool paxos_shares_settings_with(px_node node);
+
+/* Is this server a member whose settings may be changed now?  Needs a transaction. */
+extern bool paxos_adopts_settings(void);
+
 /* For the notifier, on every turn and outside a transaction.  Raises no error, and waits for no other node. */
 extern void paxos_config_watch(void);
 

@@ -1,6 +1,6 @@
 # paxosctl config: one value on all members, also on one that is down or joins later, and never one that keeps a server out.
 #
-# Fails without: paxos_setting_check() in adoption (config/share.c), the digests of config/watch.c, the trial of config/trial.c.
+# Fails without: check_setting() in fetch_settings() (sql/1.4/60-settings.sql), the digests of config/watch.c, the trial of config/trial.c.
 use strict;
 use warnings;
 use FindBin;
@@ -56,7 +56,8 @@ for my $case (
 	[ 'set wrok_mem 1MB', qr/unrecognized configuration parameter/ ],
 	[ 'reset wrok_mem', qr/unrecognized configuration parameter/ ],
 	[ 'set block_size 4096', qr/cannot be changed/ ],
-	(map { [ "set $_", qr/belongs to one server/ ] } 'Port 1', 'ssl off', 'session_preload_libraries missing', 'pre_auth_delay 60'),
+	(map { [ "set $_", qr/belongs to one server/ ] } 'Port 1', 'ssl off', 'session_preload_libraries missing', 'pre_auth_delay 60',
+		'log_filename missing/log', 'paxos.fence 1', $n1->sql('SHOW server_version_num') < 170000 ? 'db_user_namespace on' : 'allow_alter_system off'),
 	[ 'reset shared_preload_libraries', qr/belongs to one server/ ],
 	[ 'set fsync off', qr/must keep its default/ ],
 	[ 'set archive_timeout 1 --dry-run', qr/would/, 0 ],
@@ -91,7 +92,10 @@ ctl_fails($n1, [qw(config set work_mem 1MB)], 1, qr/not a superuser/, 'an ordina
 like(try_psql($n1, 'app', $_, %clerk)->{err}, qr/permission denied|written by paxos_ext only/, "nor $_")
   for 'TABLE paxos.setting', 'SELECT paxos.shared_settings()', q{INSERT INTO paxos.setting VALUES ('work_mem', '1MB', 1)};
 $n1->sql('GRANT EXECUTE ON FUNCTION paxos.share_setting TO clerk');
-like(try_psql($n1, 'app', q{SELECT paxos.share_setting('work_mem', '1MB')}, %clerk)->{err}, qr/must be superuser/, 'not even with EXECUTE');
+like(try_psql($n1, 'app', q{SELECT paxos.share_setting('work_mem', '1MB')}, %clerk)->{err}, qr/permission denied/, 'not even with EXECUTE');
+$n1->sql('GRANT EXECUTE ON FUNCTION paxos.alter_system, paxos.try_setting TO clerk');
+like(try_psql($n1, 'app', "SELECT paxos.$_", %clerk)->{err}, qr/must be superuser/, "nor $_")
+  for q{alter_system('work_mem', '1MB', false)}, q{try_setting('work_mem', '1MB', 'port')};
 
 # ---- doctor ----
 

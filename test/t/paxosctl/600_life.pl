@@ -73,6 +73,17 @@ psql($_, $db, "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usen
 psql($n2, $db, "INSERT INTO seat VALUES (3, 'eve')");
 ok(PaxosCluster::poll('doctor is content', sub { paxosctl($n4, ['doctor'])->{code} == 0 }), 'the nodes reconnect with it');
 
+my $authority = $n2->datadir . '/paxosctl/ca.crt';
+my $lasting = slurp($authority);
+my $expiring = finish_program(start_program($n2, [ qw(openssl x509 -days 2 -in), $authority, '-signkey', $authority =~ s/crt$/key/r ]))->{out};
+spew($authority, $expiring);
+$n2->reload;
+like(PaxosCluster::poll('the alarm', sub { psql($n2, $db, $alarm) }), qr/^the authority of the certificate in /, 'an authority that expires raises the alarm, too');
+spew($authority, $expiring . $lasting);
+$n2->reload;
+ok(PaxosCluster::poll('no alarm', sub { psql($n2, $db, $alarm) eq '' }), 'but not beside its successor');
+spew($authority, $lasting);
+
 # ---- transfer and remove ----
 
 is(ctl_ok($n2, [qw(transfer node4 --json)], 'transfer')->{json}{leader}, 'node4', 'names the new leader');

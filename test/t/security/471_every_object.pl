@@ -12,7 +12,8 @@ sub decide { my ($what, @names) = @_; $decision{$_} = $what for @names; return; 
 
 # No EXECUTE but for superusers.
 decide closed => qw(
-  lock_invitation undrain paxos_drain paxos_undrain recover_as share_setting
+  lock_invitation undrain paxos_drain paxos_undrain recover_as
+  alter_system check_restart member_settings server_facts share_setting try_setting
   barrier create_cluster fail_command leave_cluster rebuild_text recover_from_majority_loss rejoin replicate_database resync transfer_leadership
   paxos_alter_member paxos_create_cluster paxos_demote_member paxos_fail_command paxos_leave_cluster
   paxos_promote_member paxos_rebuild_text paxos_recover_from_majority_loss paxos_rejoin
@@ -259,7 +260,7 @@ END $$
 END
 
 is($n->sql("SELECT string_agg(proname, ' ' ORDER BY proname) FROM pg_proc o $members WHERE prosecdef"),
-	'claim_any_invitation claim_invitation close_invitation form_contents redeem_invitation role_definitions snapshot_objects snapshot_open snapshot_parts snapshot_read',
+	'check_setting claim_any_invitation claim_invitation close_invitation fetch_settings form_contents redeem_invitation role_definitions shared_settings snapshot_objects snapshot_open snapshot_parts snapshot_read',
 	'no other function is SECURITY DEFINER');
 is($n->sql("SELECT string_agg(proname, ' ' ORDER BY proname) FROM (SELECT proname FROM pg_proc o $members GROUP BY 1 HAVING count(*) > 1) f"),
 	'emit_message paxos_alter_member paxos_cancel_backend paxos_demote_member paxos_promote_member paxos_remove_member paxos_terminate_backend paxos_transfer_leadership', 'no other overload has inherited a decision');

@@ -54,19 +54,19 @@ how_to_restart(void)
 
 /* ---- set and reset ---- */
 
-/* Returns false if the member has failed.  Otherwise its sessions have what it has adopted. */
-static bool
-call_and_reload(PGconn *conn, const char *sql, Parameters parameters, PGresult **result)
+/* Returns when the server's sessions have what it has adopted. */
+static void
+reload(PGconn *conn)
 {
-	const char *loaded_query = "SELECT pg_conf_load_time() AS at";
-	const char *before = field(try_query(conn, loaded_query, NO_PARAMETERS), 0, "at");
+	const char *sql = "SELECT pg_conf_load_time() AS at";
+	const char *before =
+		field(try_query(conn, "SELECT pg_conf_load_time() AS at, pg_reload_conf()", NO_PARAMETERS),
+			  0, "at");
 	double deadline = seconds_now() + RELOAD_SECONDS;
 
-	*result = try_query(conn, sql, parameters);
-	while (succeeded(*result) && seconds_now() < deadline &&
-		   equal(before, field(try_query(conn, loaded_query, NO_PARAMETERS), 0, "at")))
+	while (seconds_now() < deadline &&
+		   equal(before, field(try_query(conn, sql, NO_PARAMETERS), 0, "at")))
 		pause_briefly();
-	return succeeded(*result);
 }
 
 static void
@@ -95,19 +95,20 @@ check_on(const Member *member)
 static bool
 pass_on(const Member *member, const Member *self, long long version)
 {
-	PGresult *rows = NULL;
+	PGresult *rows;
 	int row;
 
-	if (can_be_changed(member) &&
-		(member->self || call_and_reload(member->conn, "SELECT paxos.fetch_settings($1)",
-										 PARAMETERS(format("%d", self->id)), &rows)))
-		rows = shared_settings(member->conn);
+	if (can_be_changed(member) && !member->self)
+		(void) try_query(member->conn, "SELECT paxos.fetch_settings($1)",
+						 PARAMETERS(format("%d", self->id)));
+	rows = can_be_changed(member) ? shared_settings(member->conn) : NULL;
 	row = row_named(rows, name);
 	if (row < 0 || field_number(rows, row, "version") < version)
 	{
 		add_name(&to_follow, member);
 		return false;
 	}
+	reload(member->conn);
 	if (field(rows, row, "error") != NULL)
 		note("paxosctl: warning: member \"%s\" has not adopted the value: %s", member->name,
 			 field(rows, row, "error"));
@@ -120,12 +121,10 @@ static void
 change_step(const void *argument)
 {
 	const Cluster *cluster = argument;
-	PGresult *stored;
+	PGresult *stored = query(server.conn, "SELECT paxos.share_setting($1, $2) AS version",
+							 PARAMETERS(name, value));
 	int voters = 0;
 
-	if (!call_and_reload(server.conn, "SELECT paxos.share_setting($1, $2) AS version",
-						 PARAMETERS(name, value), &stored))
-		fail_query(server.conn, stored, NULL);
 	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
 		voters += pass_on(m, own_member(cluster), field_number(stored, 0, "version")) && m->voter;
 	if (voters < majority_of(cluster))
@@ -190,9 +189,11 @@ adopt_shared_settings(void)
 			note("paxosctl: warning: could not adopt the cluster's value of %s: %s",
 				 field(rows, i, "name"), field(rows, i, "error"));
 	}
-	if (PQntuples(rows) > 0 &&
-		call_and_reload(server.conn, "SELECT pg_reload_conf()", NO_PARAMETERS, &rows) &&
-		(pending = pending_settings(server.conn, NULL)) != NULL)
+	if (PQntuples(rows) == 0)
+		return;
+	reload(server.conn);
+	pending = pending_settings(server.conn, NULL);
+	if (pending != NULL)
 		note("This server has adopted settings that need a restart: %s.  Now %s.", pending,
 			 how_to_restart());
 }
