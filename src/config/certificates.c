@@ -39,9 +39,12 @@ typedef struct Expiry
 
 #ifdef USE_OPENSSL
 
-static void
-read_certificates(const char *path, STACK_OF(X509) * all)
+typedef STACK_OF(X509) Certificates;
+
+static Certificates *
+read_certificates(const char *path)
 {
+	Certificates *all = sk_X509_new_null();
 	BIO *file = path != NULL ? BIO_new_file(path, "r") : NULL;
 	X509 *certificate;
 
@@ -49,6 +52,7 @@ read_certificates(const char *path, STACK_OF(X509) * all)
 		sk_X509_push(all, certificate);
 	BIO_free(file);
 	ERR_clear_error();
+	return all;
 }
 
 static TimestampTz
@@ -63,7 +67,7 @@ end_of(const X509 *certificate)
 
 /* An authority that has been renewed can be there twice. */
 static X509 *
-issuer_of(X509 *certificate, STACK_OF(X509) * all)
+issuer_of(X509 *certificate, Certificates *all)
 {
 	X509 *issuer = NULL;
 
@@ -82,12 +86,10 @@ issuer_of(X509 *certificate, STACK_OF(X509) * all)
 static void
 read_chain(const char *path, const char *authorities, Expiry *first)
 {
-	STACK_OF(X509) *all = sk_X509_new_null();
-	X509 *certificate;
+	Certificates *chain = read_certificates(path);
+	Certificates *trusted = read_certificates(authorities);
+	X509 *certificate = sk_X509_value(chain, 0);
 
-	read_certificates(path, all);
-	certificate = sk_X509_value(all, 0);
-	read_certificates(authorities, all);
 	for (int i = 0; certificate != NULL && i < MAX_CHAIN; i++)
 	{
 		if (end_of(certificate) < first->at)
@@ -96,9 +98,13 @@ read_chain(const char *path, const char *authorities, Expiry *first)
 			snprintf(first->what, sizeof(first->what), "%sthe certificate in \"%s\"",
 					 i > 0 ? "the authority of " : "", path);
 		}
-		certificate = issuer_of(certificate, all);
+
+		/* As in a verification, the trusted copy of an authority counts, not one that comes with the certificate. */
+		certificate =
+			issuer_of(certificate, issuer_of(certificate, trusted) != NULL ? trusted : chain);
 	}
-	sk_X509_pop_free(all, X509_free);
+	sk_X509_pop_free(chain, X509_free);
+	sk_X509_pop_free(trusted, X509_free);
 }
 
 #else
