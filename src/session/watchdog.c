@@ -38,6 +38,7 @@
 #include "base/shmem.h"
 #include "session/running_command.h"
 #include "session/watchdog.h"
+#include "session/yield.h"
 
 #define SECOND_US UINT64CONST(1000000)
 #define WAIT_CLASS_MASK 0xFF000000U
@@ -533,7 +534,8 @@ paxos_watchdog_look(px_usec now)
 	Finding finding = {.kind = NO_KIND};
 	bool is_full;
 
-	if (paxos_watchdog_timeout_ms == 0 || !paxos_takes_part(paxos_membership_here()))
+	if (paxos_watchdog_timeout_ms == 0 || !paxos_takes_part(paxos_membership_here()) ||
+		paxos_waiting_is_planned())
 		full_since_us = 0;
 	else
 	{

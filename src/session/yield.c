@@ -49,6 +49,7 @@
 #include "base/stand_aside.h"
 #include "session/blockers.h"
 #include "session/doomed.h"
+#include "session/draining.h"
 #include "session/row_handover.h"
 #include "session/sender_locks.h"
 #include "session/terminate.h"
@@ -140,6 +141,12 @@ is_awaited_rebuild(const LockData *data, int pid, int waiter)
 			return false;
 	}
 	return true;
+}
+
+bool
+paxos_waiting_is_planned(void)
+{
+	return paxos_is_draining() && paxos_bypass_has_rebuild();
 }
 
 static bool

@@ -73,4 +73,7 @@ extern bool paxos_patience_over(PaxosPatience *p, px_usec nap_us, px_usec most_u
 /* Learner: sleeps for a moment.  Returns false instead once half of paxos.yield_timeout has been spent so. */
 extern bool paxos_yield_nap(PaxosPatience *p);
 
+/* Is this node drained, and running maintenance that its workers have to wait for? */
+extern bool paxos_waiting_is_planned(void);
+
 #endif /* PAXOS_SESSION_YIELD_H */

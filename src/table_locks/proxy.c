@@ -30,6 +30,7 @@
 #include "base/shmem.h"
 #include "deadlocks/session.h"
 #include "session/command_lock.h"
+#include "session/draining.h"
 #include "session/wait.h"
 #include "table_locks/bypass.h"
 #include "table_locks/proxy.h"
@@ -215,7 +216,7 @@ paxos_sql_lock_table(PG_FUNCTION_ARGS)
 						errmsg("unrecognized lock target: %d", target)));
 
 	/* The sender would block the table on all other nodes until the rebuild has ended. */
-	if (target == PAXOS_TARGET_TABLE && paxos_bypass_has_rebuild())
+	if (target == PAXOS_TARGET_TABLE && paxos_is_draining() && paxos_bypass_has_rebuild())
 		PG_RETURN_INT32(PAXOS_LOCK_NO_TABLE);
 	if (paxos_witness || (target != PAXOS_TARGET_OBJECT && !paxos_is_lockable(id)))
 		PG_RETURN_INT32(PAXOS_LOCK_NO_TABLE);

@@ -7,7 +7,8 @@
  * takes only PostgreSQL's locks, and marks its session (table_locks/bypass.c).  While a session has that mark:
  *
  * - the learner waits for its locks, unless the session can be waiting for the learner (session/yield.c);
- * - other nodes do not lock their tables here (table_locks/proxy.c).
+ * - as long as the node is drained, other nodes do not lock their tables here (table_locks/proxy.c), and the alarm "held up" is not
+ *   raised (session/watchdog.c).
  *
  * The mark depends neither on the node's fitness, nor on its staying drained.
  *

@@ -8,7 +8,7 @@ use PaxosCluster;
 use Program qw(start ends);
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 3, conf => 'autovacuum = off');
+my $c = PaxosCluster->new(nodes => 3, conf => "autovacuum = off\npaxos.watchdog_timeout = 1s");
 my ($n1, $n2, $n3) = $c->nodes;
 $n1->sql('SELECT paxos_replicate_database()');
 my $pgbench = "$PaxosCluster::BINDIR/pgbench";
@@ -77,6 +77,7 @@ sub compact
 	$others[0]->poll_sql(q{SELECT count(*) > 0 FROM paxos.alarms WHERE alarm = 'member unfit'});
 	$commit_more->();
 	is($n->sql('SELECT stuck FROM paxos.status'), 'f', "node $n->{number} is unfit but not stuck, and the others commit");
+	is($n->sql(q{SELECT count(*) FROM paxos.alarms WHERE alarm = 'held up'}), 0, '... and no alarm advises ending the statement');
 	$finish->();
 	set_lag_timeout(0);
 	cmp_ok($n->sql($size), '<', $before, '... which has freed space');
@@ -111,8 +112,24 @@ $finish->();
 set_lag_timeout(0);
 $c->await_equal;
 
-# ---- the learner waits for nothing else ----
+# ---- a node that is undrained too early serves its clients correctly ----
+undrain($n1);
+$n1->sql('SELECT paxos_drain()');
+$finish = begin_rebuild($n1, 'VACUUM FULL pgbench_accounts');
+$n1->sql('SELECT paxos_undrain()');
 my $s = $n1->session;
+$s->query('BEGIN; SELECT count(*) FROM pgbench_tellers');
+like($n2->try('BEGIN; LOCK pgbench_tellers NOWAIT; COMMIT')->{err}, qr/could not obtain lock/, 'table locks meet its sessions again');
+$s->close;
+$n2->sql('UPDATE pgbench_accounts SET more = 1 WHERE aid = 1; UPDATE pgbench_branches SET bbalance = 5');
+like($n1->try(q{SET statement_timeout = '500ms'; TABLE pgbench_branches})->{err}, qr/statement timeout/, 'a read waits for what the node has not applied');
+$n1->poll_sql(q{SELECT count(*) = 1 FROM paxos.alarms WHERE alarm = 'held up'});
+$finish->();
+$c->await_equal;
+$n1->sql('SELECT paxos_drain()');
+
+# ---- the learner waits for nothing else ----
+$s = $n1->session;
 $s->query('REINDEX TABLE pgbench_tellers');
 $c->await_equal;
 $s->query('BEGIN; SELECT count(*) FROM pgbench_tellers');
@@ -125,6 +142,14 @@ $s->query(q{BEGIN; REINDEX TABLE pgbench_branches; INSERT INTO pgbench_tellers V
 $n2->sql('UPDATE pgbench_branches SET bbalance = 7');
 is($n1->sql_after_barrier('SELECT bbalance FROM pgbench_branches'), 7, 'and so does a transaction that needs the learner to commit');
 $s->close;
+
+$s = $n1->session;
+$s->query('BEGIN; REINDEX TABLE pgbench_branches');
+$n2->sql('BEGIN; INSERT INTO pgbench_tellers VALUES (2, 1, 0); UPDATE pgbench_branches SET bbalance = 8; COMMIT');
+$n1->poll_sql($learner_waits);
+like($s->query('REINDEX TABLE pgbench_tellers'), qr/ERROR/, 'a rebuild that waits for the learner fails');
+$s->close;
+is($n1->sql_after_barrier('SELECT bbalance FROM pgbench_branches'), 8, '... and the learner goes on');
 undrain($n1);
 
 done_testing;
