@@ -205,7 +205,7 @@ sentinel_text(const PaxosNodeRow *row, char *text)
 
 /*
  * A line of the mark: what else a file is known by that has this stamp, or had it before it
- * was touched.  False if the file system does not say enough.
+ * was touched.  False if the file system does not say enough.  bin/paxosctl/copy.c reads it, too.
  */
 static bool
 mark_line(const char *path, const char *stamp, char *line)

@@ -9,6 +9,7 @@
  * postgresql.conf is written last, and shows that the rest is done.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -24,6 +25,8 @@
 #define HEADING "# Written by \"paxosctl open\".\n"
 #define ASIDE ".before-open"
 #define TABLESPACES ".tablespaces"
+#define MARK "paxos_ext.mark"
+#define SENTINEL "paxos_ext.node"
 
 #define FIRST_WITH_LOGIN_TRIGGERS 17
 
@@ -67,9 +70,34 @@ copy_is_isolated(void)
 	return starts_with(read_file("postgresql.conf"), HEADING);
 }
 
+/* A member notes in its mark when its sentinel was created (acceptor/identity.c).  A copy of that file is younger. */
+void
+check_is_no_member(const char *directory)
+{
+	glob_t marks = {0};
+
+	(void) glob(MARK "*", 0, NULL, &marks);
+	for (size_t i = 0; i < marks.gl_pathc; i++)
+	{
+		const char *mark = marks.gl_pathv[i];
+		struct statx st;
+
+		if (statx(AT_FDCWD, format(SENTINEL "%s", mark + strlen(MARK)), 0, STATX_BTIME, &st) == 0 &&
+			strstr(read_file(mark), format("born %lld.%09u,", (long long) st.stx_btime.tv_sec,
+										   st.stx_btime.tv_nsec)) != NULL)
+			fail(
+				EXIT_ERROR, "The member would lose its place in the cluster.",
+				format(
+					"Copy the directory first.  If it is a snapshot of a volume, remove its file \"%s\", and use --copied.",
+					mark),
+				"\"%s\" has the original files of a member", directory);
+	}
+	globfree(&marks);
+}
+
 /* pgBackRest refuses to restore a tablespace into the data directory, so one place beside it is allowed, too. */
 static void
-check_is_own(const char *directory, const char *name, const char *path)
+check_is_own(const char *directory, const char *path)
 {
 	const char *target = realpath(path, NULL);
 
@@ -79,27 +107,29 @@ check_is_own(const char *directory, const char *name, const char *path)
 		fail(EXIT_ERROR, "The original server may be using those files.",
 			 format("Restore pg_wal as a directory, and tablespaces below \"%s" TABLESPACES "\".",
 					directory),
-			 "\"%s\" leads out of the copy, to \"%s\"", name, target != NULL ? target : path);
+			 "\"%s\" leads out of the copy, to \"%s\"", path, target != NULL ? target : path);
 }
 
 void
 check_copy_has_own_files(const char *directory)
 {
-	char *map = read_file("tablespace_map");
 	glob_t links = {0};
 
-	check_is_own(directory, "pg_wal", "pg_wal");
+	if (read_bytes("tablespace_map").length > 0)
+		fail(EXIT_ERROR, NULL, "Remove that file, and link the restored tablespaces in pg_tblspc.",
+			 "\"tablespace_map\" can lead out of the copy");
+	check_is_own(directory, "pg_wal");
 	(void) glob("pg_tblspc/*", 0, NULL, &links);
 	for (size_t i = 0; i < links.gl_pathc; i++)
-		check_is_own(directory, links.gl_pathv[i], links.gl_pathv[i]);
+		check_is_own(directory, links.gl_pathv[i]);
 	globfree(&links);
+}
 
-	/* The server makes the links anew from this file, whose lines have an OID and a path. */
-	for (const char *line; (line = strsep(&map, "\n")) != NULL;)
-	{
-		if (strchr(line, ' ') != NULL)
-			check_is_own(directory, "tablespace_map", strchr(line, ' ') + 1);
-	}
+void
+allow_new_tablespaces(bool allow)
+{
+	if (chmod("pg_tblspc", allow ? S_IRWXU : S_IRUSR | S_IXUSR) != 0)
+		fail_system("could not change the permissions of directory \"pg_tblspc\"");
 }
 
 /* The file can be a link to that of the original, so it is never written to.  Returns its text, or NULL. */

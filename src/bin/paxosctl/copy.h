@@ -13,6 +13,12 @@ extern bool copy_is_isolated(void);
 /* Exits if a server would write outside the directory, whose absolute path is given. */
 extern void check_copy_has_own_files(const char *directory);
 
+/* Exits if these are the very files that a member has run with.  Not every file system shows that. */
+extern void check_is_no_member(const char *directory);
+
+/* The replay of CREATE TABLESPACE would link to the original's directory, and overwrite its files.  It fails unless allowed. */
+extern void allow_new_tablespaces(bool allow);
+
 /* Replaces the configuration.  'control_data' is the output of pg_controldata, in English. */
 extern void isolate_copy(long major_version, const char *control_data);
 

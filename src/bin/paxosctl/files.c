@@ -53,6 +53,17 @@ read_file(const char *path)
 	return read_bytes(path).data;
 }
 
+bool
+run_shell(const char *command, char **output)
+{
+	FILE *pipe = popen(command, "r");
+
+	if (pipe == NULL)
+		fail_system("could not run a child process");
+	*output = read_stream(pipe, command).data;
+	return pclose(pipe) == 0;
+}
+
 char *
 directory_of(const char *path)
 {

@@ -34,6 +34,9 @@ extern char *read_file(const char *path);
 extern Buffer read_bytes(const char *path);
 extern Buffer read_stream(FILE *file, const char *name);
 
+/* Returns whether the command has succeeded, and sets *output to its standard output. */
+extern bool run_shell(const char *command, char **output);
+
 /* Exits if write_file() would be refused. */
 extern void check_replaceable(const char *path);
 

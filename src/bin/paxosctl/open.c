@@ -5,7 +5,7 @@
  * The copy is isolated first (copy.c).  The server then starts three times: to replay the WAL and show which databases are in a
  * cluster, with the library to detach those, and without it again.
  *
- * Detaching would destroy a member.  So the directory must be a base backup that has never been started, and every start is followed
+ * Detaching would destroy a member.  So the directory must be a fresh base backup, or be declared a copy, and every start is followed
  * by a check that the connection leads to it.
  */
 #include <signal.h>
@@ -32,21 +32,17 @@ static const char *bindir;
 static const char *port;
 static long major_version;
 
-/* Runs one of the server's programs on the copy.  Returns whether it has succeeded. */
-static bool
-run_program(const char *name, const char *arguments, Buffer *output)
+/* Runs it on the copy.  Returns its output if it has failed, or else NULL. */
+static const char *
+pg_ctl(const char *arguments)
 {
-	FILE *pipe = popen(
-		format("%s %s -D %s %s </dev/null 2>&1", equal(name, "pg_controldata") ? "LC_ALL=C" : "",
-			   quote_shell(format("%s/%s", bindir, name)), quote_shell(directory), arguments),
-		"r");
-	char line[1024];
+	char *output;
 
-	if (pipe == NULL)
-		fail_system("could not run %s", name);
-	while (fgets(line, sizeof(line), pipe) != NULL)
-		append(output, "%s", line);
-	return pclose(pipe) == 0;
+	return run_shell(format("%s/pg_ctl -D %s %s </dev/null 2>&1", quote_shell(bindir),
+							quote_shell(directory), arguments),
+					 &output)
+			   ? NULL
+			   : trimmed(output);
 }
 
 /* On Debian, the paxosctl in the PATH is that of the newest version. */
@@ -57,17 +53,13 @@ find_programs(void)
 	const char *places[] = {self != NULL ? directory_of(self) : ".",
 							format("/usr/lib/postgresql/%ld/bin", major_version)};
 
-	for (int i = 0; i < lengthof(places); i++)
+	for (int i = 0; i < lengthof(places) && bindir == NULL; i++)
 	{
-		FILE *pipe =
-			popen(format("%s/postgres --version 2>/dev/null", quote_shell(places[i])), "r");
-		char line[256] = "";
+		char *line;
 
-		if (pipe != NULL && fgets(line, sizeof(line), pipe) != NULL && strchr(line, ')') != NULL &&
-			strtol(strchr(line, ')') + 1, NULL, 10) == major_version && bindir == NULL)
+		if (run_shell(format("%s/postgres --version 2>/dev/null", quote_shell(places[i])), &line) &&
+			strchr(line, ')') != NULL && strtol(strchr(line, ')') + 1, NULL, 10) == major_version)
 			bindir = places[i];
-		if (pipe != NULL)
-			(void) pclose(pipe);
 	}
 	if (bindir == NULL)
 		fail(EXIT_ERROR, NULL, "Run the paxosctl that is installed with that version.",
@@ -77,7 +69,7 @@ find_programs(void)
 static bool
 is_running(void)
 {
-	return run_program("pg_ctl", "status", &(Buffer){0});
+	return pg_ctl("status") == NULL;
 }
 
 /* ---- the server ---- */
@@ -89,6 +81,9 @@ fail_to_start(const char *output, size_t log_start)
 	const char *reason = log != NULL && strlen(log) > log_start ? log + log_start : output;
 	const char *fatal = strstr(reason, "FATAL:");
 
+	if (fatal != NULL && strstr(fatal, "Tablespace/CREATE") != NULL)
+		fail(EXIT_ERROR, "Its replay would write to the directory of the original.",
+			 "Restore a later backup, or to an earlier time.", "the WAL creates a tablespace");
 	fail(EXIT_ERROR, fatal != NULL ? format("%.*s", (int) strcspn(fatal, "\n"), fatal) : reason,
 		 format("See %s/" LOG_FILE ".  Correct postgresql.conf there and repeat this command, or "
 				"restore the backup again.",
@@ -131,25 +126,23 @@ static void
 start(const char *settings)
 {
 	const char *log = read_file(LOG_FILE);
-	Buffer output = {0};
+	const char *error = NULL;
 
 	if (!is_running())
-		(void) run_program("pg_ctl",
-						   format("start --silent --log=" LOG_FILE " --options=%s",
-								  quote_shell(format("-p %s %s", port, settings))),
-						   &output);
+		error = pg_ctl(format("start --silent --log=" LOG_FILE " --options=%s",
+							  quote_shell(format("-p %s %s", port, settings))));
 	if (!await_end_of_replay())
-		fail_to_start(contents(&output), log != NULL ? strlen(log) : 0);
+		fail_to_start(error != NULL ? error : "", log != NULL ? strlen(log) : 0);
 	connect_to_copy();
 }
 
 static void
 restart(const char *settings)
 {
-	Buffer output = {0};
+	const char *error = pg_ctl("stop --silent --mode=fast --timeout=3600");
 
-	if (!run_program("pg_ctl", "stop --silent --mode=fast --timeout=3600", &output))
-		fail(EXIT_ERROR, trimmed(contents(&output)), NULL, "could not stop the copy");
+	if (error != NULL)
+		fail(EXIT_ERROR, error, NULL, "could not stop the copy");
 	start(settings);
 }
 
@@ -192,11 +185,11 @@ detach(void)
 static void
 isolate_step(const void *argument)
 {
-	Buffer output = {0};
+	char *output;
 
-	if (!run_program("pg_controldata", "", &output))
-		fail(EXIT_ERROR, trimmed(contents(&output)), NULL, "the backup is incomplete");
-	isolate_copy(major_version, contents(&output));
+	if (!run_shell(format("LC_ALL=C %s/pg_controldata . 2>&1", quote_shell(bindir)), &output))
+		fail(EXIT_ERROR, trimmed(output), NULL, "the backup is incomplete");
+	isolate_copy(major_version, output);
 }
 
 static void
@@ -204,7 +197,9 @@ start_step(const void *argument)
 {
 	const char *last;
 
+	allow_new_tablespaces(false);
 	start("");
+	allow_new_tablespaces(true);
 	last = query_value(server.conn, "SELECT pg_last_xact_replay_timestamp()", NO_PARAMETERS);
 	if (last != NULL)
 		note("The last transaction that was replayed is of %s.", last);
@@ -277,7 +272,10 @@ check_is_backup(void)
 			"If it is a copy, stop it.  If postmaster.pid was copied from a running server, remove "
 			"that file.",
 			"a server is running in \"%s\"", directory);
-	if (access("backup_label", F_OK) != 0 && !options.copied)
+	if (access("backup_label", F_OK) == 0)
+		return;
+	check_is_no_member(directory);
+	if (!options.copied)
 		fail(
 			EXIT_ERROR,
 			"It has no file backup_label.  A member would lose its place in the cluster.",

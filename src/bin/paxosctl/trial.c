@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "files.h"
 #include "report.h"
 #include "server.h"
 #include "trial.h"
@@ -22,18 +23,12 @@ static const char *const linked_files[] = {"PG_VERSION", "global/pg_control"};
 static const char *
 try_postgres(const char *directory, const char *config_file, const char *arguments)
 {
-	FILE *output = popen(format("%s -D %s -c data_directory=%s -c config_file=%s %s 2>&1",
-								quote_shell(server_program("postgres")), quote_shell(directory),
-								quote_shell(directory), quote_shell(config_file), arguments),
-						 "r");
-	Buffer text = {0};
-	char line[1024];
+	const char *command = format("%s -D %s -c data_directory=%s -c config_file=%s %s 2>&1",
+								 quote_shell(server_program("postgres")), quote_shell(directory),
+								 quote_shell(directory), quote_shell(config_file), arguments);
+	char *output;
 
-	if (output == NULL)
-		return NULL;
-	while (fgets(line, sizeof(line), output) != NULL)
-		append(&text, "%s", line);
-	return pclose(output) != 0 ? contents(&text) : NULL;
+	return run_shell(command, &output) ? NULL : output;
 }
 
 /* The message that ends the program names the file, in every language. */

@@ -45,7 +45,11 @@ ctl_fails($db1, ['open'], 2, qr/no directory specified/, 'it needs a directory')
 ctl_fails($db1, [ 'open', $dir ], 1, qr/is not a data directory/, 'with a backup');
 ctl_fails($db1, [ 'open', '--copied', $db1->datadir ], 1, qr/a server is running/, 'a running member is refused');
 $db2->stop;
-ctl_fails($db2, [ 'open', $db2->datadir ], 1, qr/is not a restored backup/, 'and so is a stopped one');
+my $is_marked = -s $db2->datadir . '/paxos_ext.mark' && slurp($db2->datadir . '/paxos_ext.mark') =~ /born/;
+ctl_fails($db2, [ 'open', '--copied', $db2->datadir ], 1, qr/has the original files of a member/, 'and so is a stopped one') if $is_marked;
+system(qw(cp -a), $db2->datadir, "$dir/files") == 0 or die "cp failed\n";
+ctl_fails($db2, [ 'open', "$dir/files" ], 1, qr/is not a restored backup/, 'a copy of its files needs --copied');
+ctl_ok($db2, [ qw(open --copied --dry-run), "$dir/files" ], 'with which it is accepted');
 $db2->start;
 
 # ---- to a point in time, from a backup that is set up as a standby of its original ----
@@ -99,10 +103,19 @@ is(on_copy($copy, 'SELECT holder FROM seat'), 'eve', 'the tables are kept');
 $copy->stop;
 
 # ---- tablespaces ----
+$copy = back_up('before');
 psql($db1, 'postgres', "CREATE TABLESPACE space LOCATION '$dir/space'");
+psql($db1, 'postgres', 'CREATE TABLE spaced TABLESPACE space AS SELECT 1');
+$segment = $db1->sql('SELECT pg_walfile_name(pg_switch_wal())');
+$db1->poll_sql("SELECT last_archived_wal >= '$segment' FROM pg_stat_archiver");
+$copy->conf("restore_command = 'cp $dir/archive/%f %p'");
+spew($copy->datadir . '/recovery.signal', '');
+like(open_copy($copy, [])->{err}, qr/the WAL creates a tablespace/, 'the replay stops before it writes to a tablespace of the original');
+$copy->{running} = 0;
+
 $copy = back_up('spaces', '-T', "$dir/space=$dir/node1spaces/data.tablespaces/one");
 spew($copy->datadir . '/tablespace_map', "1 $dir/space\n");
-like(open_copy($copy, [])->{err}, qr/"tablespace_map" leads out of the copy/, 'a map to the tablespaces of the original is refused');
+like(open_copy($copy, [])->{err}, qr/"tablespace_map" can lead out of the copy/, 'a map to the tablespaces of the original is refused');
 unlink $copy->datadir . '/tablespace_map' or die "unlink: $!\n";
 symlink "$dir/space", $copy->datadir . '/pg_tblspc/1' or die "symlink: $!\n";
 like(open_copy($copy, [])->{err}, qr{"pg_tblspc/1" leads out of the copy}, 'and so is a link');
