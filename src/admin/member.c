@@ -50,6 +50,7 @@ paxos_remove_member(PG_FUNCTION_ARGS)
 	PaxosMemberList before;
 	PaxosMemberList members;
 	PaxosMember *m;
+	px_slot slot;
 
 	paxos_members_begin_change("paxos_remove_member()");
 	paxos_members_now(&before);
@@ -57,7 +58,10 @@ paxos_remove_member(PG_FUNCTION_ARGS)
 	m = paxos_members_find(&members, who_argument(fcinfo));
 	memmove(m, m + 1, (&members.m[members.n] - (m + 1)) * sizeof(*m));
 	members.n--;
-	PG_RETURN_INT64((int64) paxos_members_propose(&before, &members, force_argument(fcinfo, 1)));
+	slot = paxos_members_propose(&before, &members, force_argument(fcinfo, 1));
+	if (slot == 0)
+		PG_RETURN_NULL();
+	PG_RETURN_INT64((int64) slot);
 }
 
 static Datum

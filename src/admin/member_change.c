@@ -244,6 +244,25 @@ configuration_text(const PaxosMemberList *members)
 		paxos_configuration_encode(members->m, members->n, members->highest_node));
 }
 
+static bool
+has_this_node(const PaxosMemberList *members)
+{
+	for (int i = 0; i < members->n; i++)
+		if (members->m[i].node == paxos_shared->node_id)
+			return true;
+	return false;
+}
+
+/* 0: another node has told this one that it is removed, but not where in the log. */
+static px_slot
+slot_of_removal(void)
+{
+	PaxosMemberList newest;
+
+	governing(&newest);
+	return has_this_node(&newest) ? 0 : newest.slot;
+}
+
 px_slot
 paxos_members_propose(const PaxosMemberList *before, PaxosMemberList *wanted, bool force)
 {
@@ -270,6 +289,8 @@ paxos_members_propose(const PaxosMemberList *before, PaxosMemberList *wanted, bo
 		px_change_result result = PX_CHANGE_UNKNOWN;
 		px_slot at = 0;
 
+		if (!has_this_node(wanted) && paxos_membership_here() == PAXOS_REMOVED)
+			return slot_of_removal();
 		if (left_ms == 0)
 			ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
 							errmsg("the configuration was not changed in time"),
@@ -353,7 +374,14 @@ paxos_members_propose(const PaxosMemberList *before, PaxosMemberList *wanted, bo
 		{
 			PaxosMemberList newest;
 
-			paxos_members_now(&newest);
+			/*
+			 * A node that removes itself gets no barrier once that has happened.  It goes by what it
+			 * knows, and the leader refuses an outdated base.
+			 */
+			if (has_this_node(wanted))
+				paxos_members_now(&newest);
+			else
+				governing(&newest);
 			if (newest.slot != wanted->slot && !same_but_for_promotions(wanted, &newest))
 			{
 				/* After an unknown outcome, another call may have undone this one. */

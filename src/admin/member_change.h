@@ -32,7 +32,7 @@ extern void paxos_members_check_name(const PaxosMemberList *members, const Paxos
 
 /*
  * Have the wanted members chosen, which are a changed copy of 'before'.  Returns the slot, when
- * a majority of them has recorded it.
+ * a majority of them has recorded it; 0 if this node has removed itself, and has not heard the slot.
  */
 extern px_slot paxos_members_propose(const PaxosMemberList *before, PaxosMemberList *wanted,
 									 bool force);

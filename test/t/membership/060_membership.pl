@@ -125,6 +125,29 @@ $n3->sql("CALL paxos_rejoin('" . $n3->member_conninfo . "')");
 await_voter($n2, $n4);
 await_voter($n2, $n3);
 
+# ---- a node that removes itself gets no answer before it is removed -------------------------
+{
+	$n2->sql("SELECT paxos_transfer_leadership('2')");
+	$c->await_followers;
+	my $id = id_of($n4);
+	my $caller = $n4->session;
+	my $pid = $caller->query('SELECT pg_backend_pid()');
+	my $sockets = sub { scalar grep { (readlink($_) // '') =~ /^socket:/ } glob "/proc/$pid/fd/*" };
+	my $before = $sockets->();
+	PaxosCluster::stand_still($n2->postmaster_pid);
+	$caller->ask("SELECT paxos_remove_member('$id') IS DISTINCT FROM 0");
+	PaxosCluster::poll('the call connects to the leader', sub { $sockets->() > $before });
+	PaxosCluster::stand_still($pid);
+	kill 'CONT', $n2->postmaster_pid;
+	$n2->sql("SELECT paxos_remove_member('$id')");
+	$n4->poll_sql("SELECT state = 'removed' FROM paxos.status");
+	kill 'CONT', $pid;
+	is($caller->answer, 't', 'a call that wants its own node removed succeeds when that has happened');
+	$caller->close;
+	$n4->sql("CALL paxos_rejoin('" . $n4->member_conninfo . "')");
+	await_voter($n2, $n4);
+}
+
 # ---- two changes at once -----------------------------------------------------------------
 my @h = map { [ $_, $_->start_sql("SELECT paxos_alter_member('" . id_of($_) . "', name => 'again$_->{number}')") ] } $c->nodes;
 my @r = map { $_->[0]->finish_sql($_->[1]) } @h;
