@@ -142,6 +142,14 @@ install-monitoring:
 	$(INSTALL_SCRIPT) $(filter-out %.yml %.json,$(MONITORING)) '$(DESTDIR)$(docdir)/$(docmoduledir)/monitoring/'
 .PHONY: install-monitoring
 
+# The manual's table of contents, beside the pages to which it links.
+install: install-readme
+install-readme:
+	$(MKDIR_P) '$(DESTDIR)$(docdir)/$(docmoduledir)'
+	sed 's|](docs/|](|g' $(srcdir)/README.md >'$(DESTDIR)$(docdir)/$(docmoduledir)/README.md'
+	chmod 644 '$(DESTDIR)$(docdir)/$(docmoduledir)/README.md'
+.PHONY: install-readme
+
 install: install-examples
 install-examples:
 	$(MKDIR_P) '$(DESTDIR)$(docdir)/$(docmoduledir)/examples'
@@ -171,7 +179,7 @@ uninstall-paxosctl:
 # PGXS looks for them under the paths that they have in the tree.
 uninstall: uninstall-docs
 uninstall-docs:
-	rm -f $(addprefix '$(DESTDIR)$(docdir)/$(docmoduledir)'/, $(notdir $(DOCS)))
+	rm -f $(addprefix '$(DESTDIR)$(docdir)/$(docmoduledir)'/, README.md $(notdir $(DOCS)))
 	rm -f $(addprefix '$(DESTDIR)$(docdir)/$(docmoduledir)'/monitoring/, $(notdir $(MONITORING)))
 	rm -f $(addprefix '$(DESTDIR)$(docdir)/$(docmoduledir)'/examples/, $(notdir $(EXAMPLES)))
 	-rmdir '$(DESTDIR)$(docdir)/$(docmoduledir)/monitoring' '$(DESTDIR)$(docdir)/$(docmoduledir)/examples'
