@@ -59,7 +59,9 @@ $n->held_back(sub {
 over('both have been applied');
 $s->answer;
 
-# A transaction has its turn, and takes none: its session stands still.
+# A transaction has its turn, and takes none: its session stands still.  A linearizable UPDATE would wait for the
+# learner whenever a lease is renewed meanwhile.
+$s->query('RESET paxos.read_consistency');
 $n->held_back(sub {
 	$s->query($_) for 'BEGIN', 'UPDATE t SET v = v + 1 WHERE id > 8';
 	waits('COMMIT', 'learner', '');
