@@ -1,6 +1,7 @@
 /*
  * early_exit.c
- *	  Exit callbacks that run before a session's temporary objects are dropped.
+ *	  Exits that cannot wait for PostgreSQL's own: callbacks that run before a session's temporary objects are dropped, and
+ *	  the exit after a commit.
  *
  * Any role can lock another's temporary table, and an exiting session waits for that with interrupts held.  Callbacks run in
  * reverse order, and PostgreSQL registers its own when the first temporary object is committed.  So ours are then registered
@@ -8,6 +9,10 @@
  */
 #include "postgres.h"
 
+#include <unistd.h>
+
+#include "access/transam.h"
+#include "access/xact.h"
 #include "catalog/namespace.h"
 #include "storage/ipc.h"
 #include "utils/memutils.h"
@@ -64,4 +69,15 @@ paxos_at_early_exit(void (*function)(void))
 		.function = function, .after_commit = {register_callback, callback}, .next = pending};
 	pending = callback;
 	register_callback(callback);
+}
+
+void
+paxos_exit_without_postmaster(void)
+{
+	TransactionId xid = GetTopTransactionIdIfAny();
+
+	/* proc_exit() would abort the transaction, and panic because it has committed. */
+	if (TransactionIdIsValid(xid) && TransactionIdDidCommit(xid))
+		_exit(1);
+	proc_exit(1);
 }

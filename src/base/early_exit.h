@@ -1,6 +1,6 @@
 /*
  * early_exit.h
- *	  Exit callbacks that run before a session's temporary objects are dropped (base/early_exit.c).
+ *	  Exits that cannot wait for PostgreSQL's own (base/early_exit.c).
  */
 #ifndef PAXOS_BASE_EARLY_EXIT_H
 #define PAXOS_BASE_EARLY_EXIT_H
@@ -9,5 +9,8 @@
 extern void paxos_at_early_exit(void (*function)(void));
 
 extern void paxos_early_exit_at_commit(void);
+
+/* Instead of WL_EXIT_ON_PM_DEATH, for a wait that can follow a commit record. */
+extern void paxos_exit_without_postmaster(void);
 
 #endif /* PAXOS_BASE_EARLY_EXIT_H */

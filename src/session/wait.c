@@ -28,6 +28,7 @@
 
 #include "base/compat.h"
 #include "base/confidential.h"
+#include "base/early_exit.h"
 #include "base/error.h"
 #include "base/require.h"
 #include "base/settings.h"
@@ -307,9 +308,7 @@ static void
 sleep_until(px_usec deadline, uint32 wait_event)
 {
 	long timeout_ms = -1;
-
-	/* an exit within an exit leaves out what the first has yet to do */
-	int events = WL_LATCH_SET | (proc_exit_inprogress ? WL_POSTMASTER_DEATH : WL_EXIT_ON_PM_DEATH);
+	int events = WL_LATCH_SET | WL_POSTMASTER_DEATH;
 
 	if (deadline != 0)
 	{
@@ -318,7 +317,11 @@ sleep_until(px_usec deadline, uint32 wait_event)
 		timeout_ms = now >= deadline ? 0 : (long) ((deadline - now + 999) / 1000);
 		events |= WL_TIMEOUT;
 	}
-	(void) WaitLatch(MyLatch, events, timeout_ms, wait_event);
+	events = WaitLatch(MyLatch, events, timeout_ms, wait_event);
+
+	/* an exit within an exit leaves out what the first has yet to do */
+	if ((events & WL_POSTMASTER_DEATH) != 0 && !proc_exit_inprogress)
+		paxos_exit_without_postmaster();
 	ResetLatch(MyLatch);
 
 	/*

@@ -23,6 +23,7 @@
 #include "acceptor/caller.h"
 #include "acceptor/configuration.h"
 #include "base/compat.h"
+#include "base/early_exit.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "deadlocks/session.h"
@@ -295,15 +296,17 @@ sleep_on_links(long timeout_ms)
 	WaitEvent event;
 
 	AddWaitEventToSet(set, WL_LATCH_SET, PGINVALID_SOCKET, MyLatch, NULL);
-	AddWaitEventToSet(set, WL_EXIT_ON_PM_DEATH, PGINVALID_SOCKET, NULL, NULL);
+	AddWaitEventToSet(set, WL_POSTMASTER_DEATH, PGINVALID_SOCKET, NULL, NULL);
 	for (int i = 0; i < PX_MAX_MEMBERS; i++)
 	{
 		if (links[i].waiting)
 			AddWaitEventToSet(set, WL_SOCKET_READABLE, PQsocket(paxos_conn_libpq(links[i].conn)),
 							  NULL, NULL);
 	}
-	(void) WaitEventSetWait(set, timeout_ms, &event, 1,
-							paxos_wait_event(&wait_event, "PaxosTableLock"));
+	if (WaitEventSetWait(set, timeout_ms, &event, 1,
+						 paxos_wait_event(&wait_event, "PaxosTableLock")) == 1 &&
+		(event.events & WL_POSTMASTER_DEATH) != 0)
+		paxos_exit_without_postmaster();
 	FreeWaitEventSet(set);
 	ResetLatch(MyLatch);
 	CHECK_FOR_INTERRUPTS();

@@ -269,4 +269,23 @@ $n1->poll_sql('SELECT pg_try_advisory_xact_lock(20)');
 like($idle->query('SELECT pg_advisory_lock(21); SELECT pg_advisory_unlock(21)'), qr/^\n?t$/, 'and takes others when there is a majority again');
 $n1->poll_sql("SELECT count(*) = 0 FROM paxos.locks WHERE held AND name <> 'pg_advisory_lock(8)'");
 pass('nothing is left behind');
+
+# ---- the postmaster is gone when a commit gives the lock back ---------------------------------------------
+{
+	my $s = $n1->session;
+	my $marker = $n1->datadir . '/go_on';
+	$s->query($_) for 'CREATE TABLE own (id int)', 'BEGIN', 'INSERT INTO own VALUES (1)', 'SELECT pg_advisory_xact_lock(50)';
+	$s->ask(qq{DO \$\$ BEGIN WHILE pg_stat_file('$marker', true) IS NULL LOOP END LOOP; END \$\$ \\; COMMIT});
+	$n1->poll_sql("SELECT state FROM pg_stat_activity WHERE pid = $s->{pid}", 'active');
+	my $proposer = $n1->worker_pid('proposer');
+	my $from = $n1->log_size;
+	kill 'KILL', $n1->postmaster_pid;
+	PaxosCluster::poll('the proposer ends', sub { PaxosCluster::process_state($proposer) =~ /^[ZX]?$/ });
+	mkdir $marker or die "$marker: $!\n";
+	PaxosCluster::poll('the session ends', sub { PaxosCluster::process_state($s->{pid}) =~ /^[ZX]?$/ });
+	unlike($n1->log_since($from), qr/PANIC/, 'a session that has committed ends without a panic');
+	$n1->kill9;
+	$n1->start;
+	is($n1->sql('TABLE own'), 1, 'and its commit stays');
+}
 done_testing;
