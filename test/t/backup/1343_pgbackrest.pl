@@ -8,6 +8,7 @@ use PaxosCtl;
 use PaxosPages;
 use Test::More;
 
+system('pgbackrest', 'version') == 0 or BAIL_OUT('pgBackRest is not installed');
 my $c = empty_servers(5);
 my ($db1, $db2, $db4, $db5, $db6) = $c->nodes;
 my $dir = $c->{dir};
