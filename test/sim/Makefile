@@ -20,7 +20,7 @@ SEEDS ?= 1..12000
 SAN_SEEDS ?= 1..400
 JOBS ?= 2
 
-all: sim sessions failures sequences locks availability workers missed_ddl
+all: sim sessions failures sequences locks availability workers missed_ddl prepared
 
 sim: $(SRC) $(HDR) Makefile
 	$(CC) $(SIM_CFLAGS) -o $@ $(SRC)
@@ -96,7 +96,16 @@ missed_ddl: $(MISSED_DDL) $(HDR) Makefile
 missed_ddl-san: $(MISSED_DDL) $(HDR) Makefile
 	$(CC) $(SIM_CFLAGS) $(SAN) -o $@ $(MISSED_DDL)
 
-check: sim sessions failures sequences locks availability workers missed_ddl check-1.2
+# Prepared write sets, in another.
+PREPARED = prepared.c $(CORE)/px_pins.c $(CORE)/px_table.c $(CORE)/px_window.c
+
+prepared: $(PREPARED) $(HDR) Makefile
+	$(CC) $(SIM_CFLAGS) -o $@ $(PREPARED)
+
+prepared-san: $(PREPARED) $(HDR) Makefile
+	$(CC) $(SIM_CFLAGS) $(SAN) -o $@ $(PREPARED)
+
+check: sim sessions failures sequences locks availability workers missed_ddl prepared check-1.2
 	./sim --file seeds.txt --seeds $(SEEDS) --jobs $(JOBS) --coverage
 	./sessions 1 300
 	./failures 1 10000
@@ -106,12 +115,14 @@ check: sim sessions failures sequences locks availability workers missed_ddl che
 	./workers 1 10000
 	./missed_ddl 1 10000
 	./missed_ddl --unrecorded 1 20 | grep -q 'with an outdated plan'
+	./prepared 1 5000
+	./prepared --unpinned 1 | grep -q 'can no longer be applied'
 
 # New seeds, as many processes as there are processors.
 soak: sim
 	./sim --file seeds.txt --seeds $(SEEDS) --jobs $$(getconf _NPROCESSORS_ONLN) --progress
 
-check-san: sim-san sessions-san failures-san sequences-san locks-san availability-san workers-san missed_ddl-san
+check-san: sim-san sessions-san failures-san sequences-san locks-san availability-san workers-san missed_ddl-san prepared-san
 	./sim-san --file seeds.txt --seeds $(SAN_SEEDS) --jobs $(JOBS)
 	./sessions-san 1 10
 	./failures-san 1 1000
@@ -120,9 +131,10 @@ check-san: sim-san sessions-san failures-san sequences-san locks-san availabilit
 	./availability-san 1 48
 	./workers-san 1 1000
 	./missed_ddl-san 1 1000
+	./prepared-san 1 300
 
 clean:
 	rm -f sim sim-san sessions sessions-san failures failures-san sequences sequences-san locks locks-san workers workers-san \
-		availability availability-san missed_ddl missed_ddl-san
+		availability availability-san missed_ddl missed_ddl-san prepared prepared-san
 
 .PHONY: all check check-1.2 soak check-san clean
