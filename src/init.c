@@ -52,6 +52,7 @@
 #include "reads/read_consistency.h"
 #include "replicated/closed.h"
 #include "replicated/history.h"
+#include "replicated/pins.h"
 #include "replicated/turn.h"
 #include "replicated/watermark.h"
 #include "row_locks/access_method.h"
@@ -157,6 +158,7 @@ shmem_request(void)
 		RequestAddinShmemSpace(paxos_rotation_shmem_size());
 		RequestAddinShmemSpace(paxos_turn_shmem_size());
 		RequestAddinShmemSpace(paxos_history_shmem_size());
+		RequestAddinShmemSpace(paxos_pins_shmem_size());
 		RequestAddinShmemSpace(paxos_jobs_shmem_size());
 		RequestAddinShmemSpace(paxos_mailbox_shmem_size());
 		RequestAddinShmemSpace(paxos_config_shmem_size());
@@ -195,6 +197,7 @@ attach(void)
 	paxos_rotation_shmem_init();
 	paxos_turn_shmem_init();
 	paxos_history_shmem_init();
+	paxos_pins_shmem_init();
 	paxos_jobs_shmem_init();
 	paxos_mailbox_shmem_init();
 	paxos_config_shmem_init();

@@ -124,7 +124,8 @@ paxos_activity(PG_FUNCTION_ARGS)
 		[PAXOS_WAIT_NONE] = NULL,           [PAXOS_WAIT_CELL] = NULL,
 		[PAXOS_WAIT_LOCK] = "lock",         [PAXOS_WAIT_CHANGE] = "change",
 		[PAXOS_WAIT_HELD] = "held table",   [PAXOS_WAIT_MEMBERS] = "members",
-		[PAXOS_WAIT_ROW_LOCK] = "row lock", [PAXOS_WAIT_MEMORY] = "queue"};
+		[PAXOS_WAIT_ROW_LOCK] = "row lock", [PAXOS_WAIT_MEMORY] = "queue",
+		[PAXOS_WAIT_PREPARED] = "prepared"};
 	ReturnSetInfo *rsinfo = (ReturnSetInfo *) fcinfo->resultinfo;
 	bool sees_all = has_privs_of_role(GetUserId(), ROLE_PG_READ_ALL_STATS);
 	Outlook node;

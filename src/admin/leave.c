@@ -64,9 +64,11 @@
 #include "logical/subscribed.h"
 #include "logical/subscription_apply.h"
 #include "net/connection.h"
+#include "prepared/table.h"
 #include "replicated/closed.h"
 #include "replicated/database.h"
 #include "replicated/own_table.h"
+#include "replicated/pins.h"
 #include "roles/replicated.h"
 #include "sequences/ordered_catalog.h"
 #include "sequences/owned_apply.h"
@@ -305,6 +307,7 @@ clear_tables(Purpose purpose)
 	paxos_own_table_clear("lock");
 	paxos_own_table_clear("subscription");
 	paxos_own_table_clear(PAXOS_PROGRESS_TABLE);
+	paxos_own_table_clear(PAXOS_PREPARED_TABLE);
 	paxos_database_clear();
 	if (purpose != REJOIN)
 	{
@@ -340,6 +343,8 @@ paxos_leave_at_outcome(bool committed)
 	if (leaving && committed)
 	{
 		paxos_node_forgotten();
+		paxos_pins_replace(NIL);
+		(void) paxos_alarm_clear(PAXOS_ALARM_PREPARED, 0);
 		paxos_journal_file_remove(MyDatabaseId);
 	}
 	leaving = false;
@@ -434,6 +439,7 @@ paxos_detach_database(PG_FUNCTION_ARGS)
 						 "paxos_detach_database(force => true).")));
 		paxos_wait_applied(paxos_wait_read_index());
 	}
+	paxos_prepared_check_none("detach the database", force);
 	leave(DETACH);
 	PG_RETURN_VOID();
 }

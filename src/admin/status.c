@@ -617,6 +617,14 @@ describe_command(StringInfo out, Oid reader, px_bytes bytes)
 		case PAXOS_COMMAND_SET:
 			describe_set(out, &c.u.set);
 			break;
+		case PAXOS_COMMAND_PREPARE:
+			appendStringInfoString(out, "prepare ");
+			describe_set(out, &c.u.set);
+			break;
+		case PAXOS_COMMAND_FINISH:
+			appendStringInfo(out, "%s what slot " UINT64_FORMAT " has prepared",
+							 c.u.finish.commits ? "commit" : "roll back", c.u.finish.prepared_at);
+			break;
 		case PAXOS_COMMAND_PART:
 			appendStringInfoString(out, "part of a transaction");
 			break;

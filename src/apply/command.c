@@ -53,16 +53,24 @@
 #include "feed/record.h"
 #include "leases/lock_queue.h"
 #include "replicated/held.h"
+#include "replicated/pins.h"
 #include "replicated/request.h"
 #include "replicated/window.h"
 #include "session/doomed.h"
 #include "values/position.h"
 
+static bool
+needs_own_slot(PaxosCommandKind kind)
+{
+	return kind == PAXOS_COMMAND_SET || kind == PAXOS_COMMAND_PREPARE ||
+		   kind == PAXOS_COMMAND_FINISH;
+}
+
 /* It cannot fail by itself. */
 static bool
 is_set(PaxosCommandKind kind)
 {
-	return kind == PAXOS_COMMAND_SET || kind == PAXOS_COMMAND_PART;
+	return needs_own_slot(kind) || kind == PAXOS_COMMAND_PART;
 }
 
 /*
@@ -171,6 +179,18 @@ note_changes(const PaxosCommand *command, px_slot slot)
 	}
 }
 
+static bool
+ddl_meets_pins(const PaxosCommand *command, PaxosCommandResult *result)
+{
+	int n;
+	const uint64 *keys = keys_of_ddl(command, true, &n);
+	px_slot blocker = paxos_pins_stop_ddl(&command->u.ddl, keys, n);
+
+	if (blocker != 0)
+		paxos_pins_result(blocker, result);
+	return blocker != 0;
+}
+
 static void
 execute(const PaxosCommandCall *call, PaxosCommandResult *result)
 {
@@ -206,6 +226,7 @@ execute_in_subtransaction(const PaxosCommandCall *call, PaxosCommandResult *resu
 	 * find its table in use by it.
 	 */
 	paxos_execution_close();
+	paxos_execution.blocker = 0;
 
 	BeginInternalSubTransaction(NULL);
 	MemoryContextSwitchTo(old);
@@ -242,6 +263,8 @@ execute_in_subtransaction(const PaxosCommandCall *call, PaxosCommandResult *resu
 						: command->kind == PAXOS_COMMAND_LIST ? command->u.list.ops[0].table_id
 															  : 0,
 						result);
+		if (paxos_execution.blocker != 0)
+			paxos_pins_result(paxos_execution.blocker, result);
 	}
 	PG_END_TRY();
 }
@@ -311,7 +334,7 @@ paxos_execute_command(px_bytes bytes, px_slot slot, uint32 index, px_node origin
 		PaxosCommandCall call = {&command, bytes,  slot,
 								 index,    origin, wanted || command.has_request_id};
 
-		if (command.kind == PAXOS_COMMAND_SET && !paxos_execution.set_alone)
+		if (needs_own_slot(command.kind) && !paxos_execution.set_alone)
 		{
 			memset(&result, 0, sizeof(result));
 			result.failed = true;
@@ -341,6 +364,8 @@ paxos_execute_command(px_bytes bytes, px_slot slot, uint32 index, px_node origin
 			paxos_result_of_held(&result);
 			held = true;
 		}
+		else if (command.kind == PAXOS_COMMAND_DDL && ddl_meets_pins(&command, &result))
+			held = true;
 		else if (!is_set(command.kind) && (careful || !paxos_kind_is_keyed(command.kind)))
 			execute_in_subtransaction(&call, &result);
 		else
@@ -356,7 +381,7 @@ paxos_execute_command(px_bytes bytes, px_slot slot, uint32 index, px_node origin
 			paxos_verify_keep(&command.u.verify, slot, &result);
 
 		/* What is to be sent again, under the same id, has had no effect. */
-		if (command.has_request_id && !held &&
+		if (command.has_request_id && !held && paxos_pins_blocker(&result) == 0 &&
 			!(result.failed && result.sqlstate == ERRCODE_T_R_SERIALIZATION_FAILURE))
 		{
 			CommandCounterIncrement();

@@ -27,6 +27,9 @@ typedef struct PaxosCommandHandler
 
 	/* Optional.  An error is about to become the result: throws another if this node alone may have caused it. */
 	void (*check_failure)(const PaxosCommandCall *call);
+
+	/* Optional.  The members have decided not to apply the command: notes the keys that only this handler knows. */
+	void (*skip)(const PaxosCommand *command, px_slot slot);
 } PaxosCommandHandler;
 
 /* Each PaxosCommandKind has a row (hooks/commands.c). */

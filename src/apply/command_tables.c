@@ -66,6 +66,8 @@ paxos_touched_require_order(const PaxosCommand *command)
 			break;
 		case PAXOS_COMMAND_ANALYZE:
 		case PAXOS_COMMAND_MISSED:
+		case PAXOS_COMMAND_PREPARE:
+		case PAXOS_COMMAND_FINISH: /* its handler calls this for the stored set */
 		case PAXOS_COMMAND_PART: /* kept until its set comes, which names its tables */
 			break;
 	}

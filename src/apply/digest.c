@@ -77,7 +77,7 @@ paxos_digest_command(uint64 digest, const PaxosCommand *command, const PaxosComm
 			paxos_digest_fold(digest, (uint64) part->applied << 9 | (uint64) part->existed << 10);
 		digest = paxos_digest_text(digest, part->current != NULL ? part->current : part->previous);
 	}
-	if (command->kind == PAXOS_COMMAND_SET)
+	if (command->kind == PAXOS_COMMAND_SET || command->kind == PAXOS_COMMAND_PREPARE)
 		return fold_set(digest, &command->u.set);
 	if (command->kind == PAXOS_COMMAND_PART)
 		return fold_set(paxos_digest_fold(digest, command->u.part.number), &command->u.part.body);

@@ -29,6 +29,7 @@
 #include "replicated/held.h"
 #include "replicated/history.h"
 #include "replicated/parts.h"
+#include "replicated/pins.h"
 #include "replicated/set_feature.h"
 #include "replicated/set_index.h"
 #include "replicated/window.h"
@@ -181,7 +182,7 @@ apply_all_steps(PaxosWriteSet *set, px_slot slot, px_node origin, const uint64 *
 	paxos_execution_close();
 	MemoryContextSwitchTo(old);
 	MemoryContextDelete(cxt);
-	paxos_execution.outcome->new_definitions = true;
+	paxos_execution.outcome->ends_transaction = true;
 }
 
 static void
@@ -242,24 +243,15 @@ claim_rows(const PaxosWriteSet *set, px_node origin)
 	paxos_rotation_lost(origin, keys, claimed, paxos_execution.working->log_time_us);
 }
 
-/*
- * The verdict is a matter of the log alone: no row is looked at, no lock taken.  The
- * origin's own transaction, if it is still there, has been given its turn instead
- * (learner/slots.c); when that is no more, its set is applied here like any other.  A session
- * that could wait yet must not: it would be found in the way, and be told that it lost.
- */
-void
-paxos_execute_set(PaxosWriteSet *set, int version, px_slot slot, px_node origin,
+bool
+paxos_certify_set(const PaxosWriteSet *set, int version, px_slot slot, px_node origin,
 				  PaxosCommandResult *result)
 {
 	PaxosReplicated *working = paxos_execution.working;
-	PaxosOutcome *outcome = paxos_execution.outcome;
 	bool overtaken;
 	bool complete =
 		set->n_parts == 0 || paxos_part_complete(working, origin, set->parts_of, set->n_parts);
 	px_certificate verdict = paxos_window_judge(working, slot, set, &overtaken);
-	uint64 *changed;
-	int n;
 
 	if (verdict == PX_CERTIFIED && paxos_held_loses(working, origin, set))
 		verdict = PX_LOST;
@@ -290,6 +282,48 @@ paxos_execute_set(PaxosWriteSet *set, int version, px_slot slot, px_node origin,
 			paxos_part_finish(working, origin, set->parts_of);
 		if (verdict == PX_TOO_OLD && PaxosSetDefines(set) && !paxos_execution.only_judging)
 			note_definitions(slot);
+		return false;
+	}
+	return true;
+}
+
+void
+paxos_execute_certified_set(PaxosWriteSet *set, px_slot slot, px_node origin)
+{
+	PaxosReplicated *working = paxos_execution.working;
+	PaxosOutcome *outcome = paxos_execution.outcome;
+	uint64 *changed;
+	int n;
+
+	changed = paxos_window_keys_of_set(set, &n);
+	if (origin != PAXOS_NO_ORIGIN)
+		paxos_rotation_won(origin, changed, n, working->log_time_us);
+	apply_changes(set, slot, origin, changed, n);
+	if (PaxosSetDefines(set))
+	{
+		paxos_change_begin(paxos_execution_position(slot, 0), working->log_time_us);
+		paxos_change_set_defines(set);
+	}
+	PAXOS_EACH_FEATURE (f, at_slot)
+		f->at_slot(working, origin, set, slot, false);
+	paxos_window_note(working, slot, changed, n);
+	PAXOS_EACH_FEATURE (f, apply)
+		outcome->notifies |= f->apply(working, origin, set);
+}
+
+void
+paxos_execute_set(PaxosWriteSet *set, int version, px_slot slot, px_node origin,
+				  PaxosCommandResult *result)
+{
+	PaxosReplicated *working = paxos_execution.working;
+	PaxosOutcome *outcome = paxos_execution.outcome;
+	px_slot blocker;
+
+	if (!paxos_certify_set(set, version, slot, origin, result))
+		return;
+	if (paxos_pins_exist() && (blocker = paxos_pins_stop_set(working, origin, set)) != 0)
+	{
+		paxos_pins_result(blocker, result);
 		return;
 	}
 	result->applied = true;
@@ -309,19 +343,7 @@ paxos_execute_set(PaxosWriteSet *set, int version, px_slot slot, px_node origin,
 	if (paxos_execution.own_command != NULL)
 		paxos_queue_disown(paxos_execution.own_command->cell,
 						   paxos_execution.own_command->generation);
-	changed = paxos_window_keys_of_set(set, &n);
-	paxos_rotation_won(origin, changed, n, working->log_time_us);
-	apply_changes(set, slot, origin, changed, n);
-	if (PaxosSetDefines(set))
-	{
-		paxos_change_begin(paxos_execution_position(slot, 0), working->log_time_us);
-		paxos_change_set_defines(set);
-	}
-	PAXOS_EACH_FEATURE (f, at_slot)
-		f->at_slot(working, origin, set, slot, false);
-	paxos_window_note(working, slot, changed, n);
-	PAXOS_EACH_FEATURE (f, apply)
-		outcome->notifies |= f->apply(working, origin, set);
+	paxos_execute_certified_set(set, slot, origin);
 	if (set->n_parts > 0)
 		paxos_part_finish(working, origin, set->parts_of);
 }

@@ -18,6 +18,11 @@
 extern void paxos_execute_set(PaxosWriteSet *set, int version, px_slot slot, px_node origin,
 							  PaxosCommandResult *result);
 
+/* Its two halves, without the pins.  The first returns false with the reason in the result. */
+extern bool paxos_certify_set(const PaxosWriteSet *set, int version, px_slot slot, px_node origin,
+							  PaxosCommandResult *result);
+extern void paxos_execute_certified_set(PaxosWriteSet *set, px_slot slot, px_node origin);
+
 /*
  * In a parallel apply worker: makes the changes of a set whose slot is not known yet, and leaves them as the origin's
  * transaction has them before its turn.

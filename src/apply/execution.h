@@ -32,6 +32,8 @@ typedef struct PaxosExecution
 
 	/* One of its expressions: an internal error is then that of a built-in function about its values, on every node. */
 	bool evaluating;
+
+	px_slot blocker; /* the prepared transaction for which a keyed operation has been thrown out */
 } PaxosExecution;
 
 extern PaxosExecution paxos_execution;

@@ -13,6 +13,7 @@
  */
 #include "postgres.h"
 
+#include "apply/command.h"
 #include "apply/execution.h"
 #include "apply/failed.h"
 #include "apply/store.h"
@@ -71,6 +72,10 @@ paxos_execute_failed(const PaxosCommand *command, px_slot slot, uint32 index, px
 			if (!paxos_execution.only_judging)
 				end_set(&command->u.set, slot, origin);
 			break;
+		case PAXOS_COMMAND_FINISH:
+			paxos_command_handlers[command->kind].skip(command, slot);
+			break;
+		case PAXOS_COMMAND_PREPARE:
 		case PAXOS_COMMAND_DDL: /* the caller notes its keys whatever becomes of it */
 		case PAXOS_COMMAND_VERIFY:
 		case PAXOS_COMMAND_ANALYZE:

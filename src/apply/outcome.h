@@ -37,8 +37,8 @@ typedef struct PaxosOutcome
 	px_usec waited_us; /* for the slot to be chosen: no time of applying */
 
 	/* A statement was carried out: what comes behind it has another transaction, because a
-	 * label of an enum cannot be used in the one that adds it. */
-	bool new_definitions;
+	 * label of an enum cannot be used in the one that adds it.  Or pins go with the commit. */
+	bool ends_transaction;
 
 	bool notifies; /* something is there for the notifier to say */
 

@@ -44,11 +44,14 @@
 #include "apply/row_hint.h"
 #include "apply/store.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/version.h"
 #include "command/command.h"
+#include "replicated/pins.h"
 #include "session/doomed.h"
 #include "session/yield.h"
 #include "tables/row_key.h"
+#include "tables/table.h"
 
 bool
 paxos_apply_find(PaxosApplyTable *t, int n_key, const PaxosColumn *key, bool stored)
@@ -148,6 +151,22 @@ keeps_key_columns(PaxosApplyTable *t, const TupleTableSlot *new)
 	return true;
 }
 
+/*
+ * The error undoes the whole command.  Its earlier operations stay noted, because they may have ended transactions.
+ * Leases must be able to end, and no prepared transaction depends on them (prepared/apply.c).
+ */
+static pg_noinline void
+check_pins(const PaxosApplyTable *t, const uint64 *keys, int n)
+{
+	px_slot blocker = PaxosTableOfSessions(t->table_id) ? 0 : paxos_pins_stop_keyed(keys, n);
+
+	if (blocker == 0)
+		return;
+	paxos_execution.blocker = blocker;
+	ereport(ERROR, (errcode(ERRCODE_LOCK_NOT_AVAILABLE),
+					errmsg("a prepared transaction holds the row"), paxos_err_decided()));
+}
+
 void
 paxos_apply_note_changed(PaxosApplyTable *t, bool old, TupleTableSlot *new)
 {
@@ -172,8 +191,10 @@ paxos_apply_note_changed(PaxosApplyTable *t, bool old, TupleTableSlot *new)
 		  memcmp(changed + n_changed, changed + n_changed + n_old, sizeof(uint64) * n_old) == 0) &&
 		!keeps_key_columns(t, new))
 		changed[n_changed + n_old + n_new++] = px_key_gone(paxos_key_of_row(keys, t->found));
+	changed[n_changed + n_old + n_new++] = px_key_any(t->table_id);
+	if (paxos_pins_exist())
+		check_pins(t, changed + n_changed, n_old + n_new);
 	n_changed += n_old + n_new;
-	changed[n_changed++] = px_key_any(t->table_id);
 	paxos_doomed_changing(changed, n_changed);
 }
 

@@ -157,7 +157,7 @@ note_reader(uint64 key, px_slot slot)
 	MemoryContextSwitchTo(caller);
 
 	/* As after DDL, the transaction ends with this slot. */
-	paxos_execution.outcome->new_definitions = true;
+	paxos_execution.outcome->ends_transaction = true;
 }
 
 void

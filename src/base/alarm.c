@@ -139,6 +139,9 @@ static const struct
 	[PAXOS_ALARM_SETTING] =
 		{"setting not adopted",
 		 "\"paxosctl config show\" gives the reason.  Remove it and reload the configuration, or set another value."},
+	[PAXOS_ALARM_PREPARED] =
+		{"prepared transaction",
+		 "It keeps its locks on all nodes.  Start its transaction manager, or find out the decision and run COMMIT PREPARED or ROLLBACK PREPARED."},
 	[PAXOS_ALARM_DRAINING] = {"draining", "Restart the server, or call paxos_undrain()."},
 };
 

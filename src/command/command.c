@@ -23,6 +23,8 @@
  *				| since format 3: [u32 first part with its rows | u32 first with steps | u32 last
  *				| u32 first with notifications | u32 last]
  *				| u16 count * step | u32 count * (str channel | str payload)
+ *	prepare:	str gid | str owner | i64 its id | i64 time | u32 count * i64 table id | set
+ *	finish:		str gid | u64 slot of the prepare | u8 commits | u8 has DDL
  *	step:		u8 0 | tables | rows, or u8 1 | ddl, or u8 2 | tables | u32 first part | u32 last
  *	tables:		u16 count * (i64 table id | u16 hold)
  *	rows:		u32 count * (u16 table | u8 what | list key | list row | since format 5 [u64 old version | u64 new])
@@ -42,6 +44,7 @@
 #include "postgres.h"
 
 #include "access/htup_details.h"
+#include "access/xact.h"
 #include "lib/stringinfo.h"
 #include "utils/memutils.h"
 
@@ -502,6 +505,26 @@ put_missed(StringInfo buf, const PaxosMissedOp *op)
 	}
 }
 
+static pg_noinline void
+put_prepare(StringInfo buf, const PaxosPrepareOp *op)
+{
+	paxos_put_string(buf, op->as->gid);
+	paxos_put_string(buf, op->as->owner);
+	paxos_put_uint(buf, (uint64) op->as->owner_id, 8);
+	paxos_put_uint(buf, (uint64) op->as->time, 8);
+	put_keys(buf, op->as->n_tables, (const uint64 *) op->as->tables);
+	put_set(buf, &op->set);
+}
+
+static pg_noinline void
+put_finish(StringInfo buf, const PaxosFinishOp *op)
+{
+	paxos_put_string(buf, op->gid);
+	paxos_put_uint(buf, op->prepared_at, 8);
+	paxos_put_uint(buf, op->commits, 1);
+	paxos_put_uint(buf, op->has_ddl, 1);
+}
+
 char *
 paxos_command_encode(const PaxosCommand *command, Size *len)
 {
@@ -556,6 +579,12 @@ paxos_command_encode(const PaxosCommand *command, Size *len)
 			break;
 		case PAXOS_COMMAND_SET:
 			put_set(&buf, &command->u.set);
+			break;
+		case PAXOS_COMMAND_PREPARE:
+			put_prepare(&buf, &command->u.prepare);
+			break;
+		case PAXOS_COMMAND_FINISH:
+			put_finish(&buf, &command->u.finish);
 			break;
 		case PAXOS_COMMAND_PART:
 			paxos_put_uint(&buf, command->u.part.set, 8);
@@ -1062,6 +1091,43 @@ get_fragment(PaxosReader *r, PaxosSetPart *part)
 	r->left = 0;
 }
 
+static char *
+get_gid(PaxosReader *r)
+{
+	char *gid = paxos_get_string_required(r);
+
+	r->bad = r->bad || r->version < PAXOS_VERSION_1_4 || strlen(gid) >= GIDSIZE;
+	return gid;
+}
+
+static pg_noinline void
+get_prepare(PaxosReader *r, PaxosPrepareOp *op)
+{
+	op->as = palloc0_object(PaxosPreparation);
+	op->as->gid = get_gid(r);
+	op->as->owner = paxos_get_string_required(r);
+	op->as->owner_id = (int64) paxos_get_uint(r, 8);
+	op->as->time = (int64) paxos_get_uint(r, 8);
+	op->as->tables = (int64 *) get_keys(r, &op->as->n_tables);
+	get_set(r, &op->set, 0);
+	r->bad = r->bad || strlen(op->as->owner) >= NAMEDATALEN;
+}
+
+static pg_noinline void
+get_finish(PaxosReader *r, PaxosFinishOp *op)
+{
+	uint64 commits;
+	uint64 has_ddl;
+
+	op->gid = get_gid(r);
+	op->prepared_at = paxos_get_uint(r, 8);
+	commits = paxos_get_uint(r, 1);
+	has_ddl = paxos_get_uint(r, 1);
+	op->commits = commits != 0;
+	op->has_ddl = has_ddl != 0;
+	r->bad |= commits > 1 || has_ddl > 1;
+}
+
 bool
 paxos_command_says_keyed(const char *bytes, Size len)
 {
@@ -1157,6 +1223,14 @@ paxos_command_decode(const char *bytes, Size len, PaxosCommand *command)
 		case PAXOS_COMMAND_MISSED:
 			command->kind = PAXOS_COMMAND_MISSED;
 			get_missed(&r, &command->u.missed);
+			break;
+		case PAXOS_COMMAND_PREPARE:
+			command->kind = PAXOS_COMMAND_PREPARE;
+			get_prepare(&r, &command->u.prepare);
+			break;
+		case PAXOS_COMMAND_FINISH:
+			command->kind = PAXOS_COMMAND_FINISH;
+			get_finish(&r, &command->u.finish);
 			break;
 		case PAXOS_COMMAND_SET:
 			if (version < PAXOS_VERSION_SETS)

@@ -28,7 +28,9 @@ typedef enum PaxosCommandKind
 	PAXOS_COMMAND_TXN = 6,
 	PAXOS_COMMAND_PART = 7,
 	PAXOS_COMMAND_ANALYZE = 8, /* from version 5 on */
-	PAXOS_COMMAND_MISSED = 9   /* from version 6 on */
+	PAXOS_COMMAND_MISSED = 9,  /* these three from version 6 on */
+	PAXOS_COMMAND_PREPARE = 10,
+	PAXOS_COMMAND_FINISH = 11
 } PaxosCommandKind;
 
 static inline bool
@@ -503,6 +505,32 @@ typedef struct PaxosSetPart
 	uint32 first_fragment; /* in the last fragment the number of the first; otherwise 0 */
 } PaxosSetPart;
 
+/* What PREPARE TRANSACTION adds to a write set (prepared/prepare.c). */
+typedef struct PaxosPreparation
+{
+	char *gid;
+	char *owner;    /* or PAXOS_DDL_SUPERUSER */
+	int64 owner_id; /* 0: the role is not replicated */
+	int64 time;     /* a TimestampTz */
+	int n_tables;   /* on which the transaction has any lock */
+	int64 *tables;
+} PaxosPreparation;
+
+typedef struct PaxosPrepareOp
+{
+	PaxosWriteSet set; /* first, so that it is also the command's 'set'; it may be empty */
+	PaxosPreparation *as;
+} PaxosPrepareOp;
+
+/* COMMIT PREPARED or ROLLBACK PREPARED. */
+typedef struct PaxosFinishOp
+{
+	char *gid;
+	px_slot prepared_at;
+	bool commits;
+	bool has_ddl; /* for witnesses, which do not have the set */
+} PaxosFinishOp;
+
 typedef struct PaxosCommand
 {
 	PaxosCommandKind kind;
@@ -523,6 +551,8 @@ typedef struct PaxosCommand
 		PaxosSetPart part;
 		PaxosAnalyzeOp analyze;
 		PaxosMissedOp missed;
+		PaxosPrepareOp prepare;
+		PaxosFinishOp finish;
 	} u;
 } PaxosCommand;
 

@@ -23,7 +23,9 @@
 #include "deadlocks/session.h"
 #include "deadlocks/wait_report.h"
 #include "leases/lease_table.h"
+#include "replicated/pins.h"
 #include "row_locks/row_wait.h"
+#include "session/wait_state.h"
 #include "tables/table.h"
 
 #define RECORD_APPLIED 'a'
@@ -49,7 +51,8 @@ paxos_lock_wait_make(PaxosLockKind kind, PaxosParty waiter, int room)
 bool
 paxos_lock_wait_is_named(const PaxosLockWait *wait)
 {
-	return strcmp(wait->locktype, "paxos_lock") == 0 || strchr(wait->object, '"') != NULL;
+	return strcmp(wait->locktype, "paxos_lock") == 0 ||
+		   (strchr(wait->object, '"') != NULL && strcmp(wait->locktype, "prepared") != 0);
 }
 
 static void
@@ -108,6 +111,24 @@ add_row_waits(PaxosWaitReport *report)
 	}
 }
 
+/* As in pg_locks, a prepared transaction is process 0.  It waits for nobody, so no cycle has this wait. */
+static void
+add_prepared_wait(PaxosWaitReport *report, PaxosParty waiter, PaxosWaits waits)
+{
+	PaxosPinned blocker;
+	PaxosLockWait *wait;
+
+	if (waits.kind != PAXOS_WAIT_PREPARED || !paxos_pins_find((px_slot) waits.subject, &blocker))
+		return;
+	wait = paxos_lock_wait_make(PAXOS_LOCK_KIND_ROW, waiter, 1);
+	wait->since = waits.since;
+	wait->timeout_ms = DeadlockTimeout;
+	wait->locktype = "prepared";
+	wait->object = pstrdup(blocker.gid);
+	wait->blockers[wait->n_blockers++] = paxos_process_party(blocker.origin, 0);
+	report->lock_waits = lappend(report->lock_waits, wait);
+}
+
 void
 paxos_wait_report_collect(PaxosWaitReport *report, px_node self)
 {
@@ -121,6 +142,8 @@ paxos_wait_report_collect(PaxosWaitReport *report, px_node self)
 		if (wait.since != 0 && proc->databaseId == MyDatabaseId)
 			add_cluster_wait(report, (PaxosClusterWait){paxos_process_party(self, proc->pid),
 														wait.since, wait.timeout_ms, wait.token});
+		if (proc->databaseId == MyDatabaseId)
+			add_prepared_wait(report, paxos_process_party(self, proc->pid), paxos_waits_of(i));
 	}
 	foreach (lc, paxos_kept_of_connections())
 	{

@@ -32,7 +32,7 @@
 
 /* paxos.node has the cluster id, which is the key of digests (admin/cluster_key.c).  Subscriptions have passwords. */
 static const char *const protected_tables[] = {
-	"change",  "log_entry", "node",    "notification", "replicated", "replicated_subscription",
+	"change",  "log_entry", "node",    "notification", "prepared", "replicated", "replicated_subscription",
 	"request", "set_part",  "setting", "verification", "window"};
 
 static Oid protected_oids[2 * lengthof(protected_tables)];

@@ -4,7 +4,8 @@
  *	  is planned: calls of setval(), pg_notify() and pg_advisory_lock() with its kin become calls of
  *	  functions of ours (sequences/setval.c, notify/capture.c, leases/advisory.c), and xmin of a consensus
  *	  table becomes the version of the row (hooks/row_version.c).  For nextval() see sequences/calls.c,
- *	  for pg_logical_emit_message() logical/message.c, and for pg_get_publication_tables() logical/unpublished.c.
+ *	  for pg_logical_emit_message() logical/message.c, for pg_prepared_xact() prepared/list.c,
+ *	  and for pg_get_publication_tables() logical/unpublished.c.
  *
  * Every query is looked through once, and most have nothing of that: so nothing is copied or looked up
  * before something has been found.
@@ -42,6 +43,7 @@
 #include "logical/message.h"
 #include "logical/unpublished.h"
 #include "notify/capture.h"
+#include "prepared/list.h"
 #include "sequences/calls.h"
 #include "sequences/ordered_catalog.h"
 #include "sequences/setval.h"
@@ -73,6 +75,7 @@ paxos_text_names_replaced(const char *text)
 {
 	return paxos_text_has_word(text, "pg_notify") || paxos_text_has_word(text, "setval") ||
 		   paxos_text_has_word(text, "_advisory_") ||
+		   paxos_text_has_word(text, "pg_prepared_xact") ||
 		   paxos_text_has_word(text, "pg_logical_emit_message") ||
 		   paxos_text_names_sequence_call(text);
 }
@@ -148,6 +151,9 @@ paxos_replace_call(FuncExpr *call)
 		case PAXOS_EMIT_TEXT_MESSAGE:
 		case PAXOS_EMIT_BYTEA_MESSAGE:
 			paxos_message_replace(call);
+			break;
+		case F_PG_PREPARED_XACT:
+			paxos_prepared_replace(call);
 			break;
 		case F_PG_GET_PUBLICATION_TABLES:
 			paxos_unpublished_replace(call);

@@ -66,6 +66,7 @@
 #include "logical/subscribed.h"
 #include "logical/subscription_apply.h"
 #include "logical/unpublished.h"
+#include "prepared/prepare.h"
 #include "reads/definitions.h"
 #include "reads/read_consistency.h"
 #include "reads/read_only_report.h"
@@ -287,6 +288,17 @@ copy_procedure_call(PaxosUtility *u)
 }
 
 static void
+two_phase_utility(PaxosUtility *u)
+{
+	const TransactionStmt *stmt = (const TransactionStmt *) u->pstmt->utilityStmt;
+
+	if (IsA(stmt, TransactionStmt) && stmt->gid != NULL)
+		paxos_prepared_statement(u);
+	else
+		paxos_utility_pass(u);
+}
+
+static void
 utility_behind(PaxosUtility *u)
 {
 	previous.utility(u->pstmt, u->query_string, u->read_only_tree, u->context, u->params,
@@ -307,6 +319,7 @@ static PaxosUtilityHandler *const utility_chain[] = {
 	paxos_read_utility,
 	paxos_idle_utility,
 	paxos_cancel_utility,
+	two_phase_utility, /* can be canceled like a commit */
 	paxos_on_commit_utility,
 	paxos_foreign_utility,
 	paxos_fixed_statement_utility,

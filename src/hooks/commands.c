@@ -15,6 +15,7 @@
 #include "base/shmem.h"
 #include "ddl/apply/definition.h"
 #include "keyed/keyed_row.h"
+#include "prepared/apply.h"
 #include "replicated/window.h"
 #include "session/missed_ddl.h"
 
@@ -58,4 +59,6 @@ const PaxosCommandHandler paxos_command_handlers[] = {
 	[PAXOS_COMMAND_VERIFY] = {paxos_verify_execute},
 	[PAXOS_COMMAND_ANALYZE] = {paxos_analyze_execute},
 	[PAXOS_COMMAND_MISSED] = {execute_missed},
+	[PAXOS_COMMAND_PREPARE] = {paxos_prepare_execute},
+	[PAXOS_COMMAND_FINISH] = {paxos_finish_execute, .skip = paxos_finish_skip},
 };

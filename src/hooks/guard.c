@@ -93,6 +93,8 @@
 #include "logical/subscriber.h"
 #include "logical/subscription_ddl.h"
 #include "logical/unpublished.h"
+#include "prepared/prepare.h"
+#include "prepared/table.h"
 #include "roles/origin.h"
 #include "roles/other_database.h"
 #include "sequences/serial.h"
@@ -116,7 +118,7 @@ static const char *const use_functions =
 	"Use paxos_insert_if_not_exists(), paxos_cas(), paxos_update_if(), paxos_delete_if() or paxos_upsert().";
 
 /*
- * A prepared transaction cannot be ended by the learner: what it has locked
+ * What PostgreSQL prepares by itself cannot be ended by the learner: what it has locked
  * would stand in the way until somebody remembers it.  An error in the statement itself would leave
  * the block open, but a PREPARE TRANSACTION that fails must roll back.
  */
@@ -302,6 +304,8 @@ run_local_statement(PaxosUtility *u)
 	/* Replicated rows are committed asynchronously.  VACUUM cannot mark them all-visible until that is flushed. */
 	if (IsA(parse, VacuumStmt) && !RecoveryInProgress())
 		XLogFlush(GetLastImportantRecPtr() + 1);
+	if (!IsA(parse, VacuumStmt) && !IsA(parse, ClusterStmt) && !IsA(parse, ReindexStmt))
+		paxos_prepared_note_local();
 	paxos_local_statement = true;
 	paxos_local_alter_run(u, IsA(parse, ReindexStmt) ? paxos_reindex_run : paxos_utility_next);
 }
@@ -435,7 +439,10 @@ drop_own_extension(PaxosUtility *u)
 						 has_privs_of_role(GetUserId(), paxos_object_owner(&extension));
 
 	if (stops_workers)
+	{
+		paxos_prepared_check_none("drop extension \"" PAXOS_EXTENSION "\"", false);
 		paxos_hold_off_until_end();
+	}
 	wake_at_commit = true;
 	paxos_dropping_extension = true;
 	PG_TRY();

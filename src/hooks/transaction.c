@@ -5,6 +5,7 @@
  *		commit		before_commit(), the commit record, at_commit(), local locks go, after_locks()
  *		abort		the abort record, at_abort(), local locks go, after_locks()
  *		PREPARE		before_prepare(), the prepare record, at_prepare(), after_locks()
+ *		PREPARE on all nodes (prepared/prepare.c)	paxos_transaction_check_prepare(), its slot, an abort
  *		ROLLBACK TO	at_rollback(), the savepoint's local locks go, after_locks()
  *
  * Only the steps before a record may raise an error.  Every process takes all steps, so each first tests whether it has work.
@@ -50,6 +51,7 @@
 #include "net/connection.h"
 #include "notify/capture.h"
 #include "parallel_apply/worker.h"
+#include "prepared/prepare.h"
 #include "reads/read_consistency.h"
 #include "replicated/closed.h"
 #include "replicated/turn.h"
@@ -112,15 +114,23 @@ before_commit(void)
 }
 
 /* Each of these refuses what a prepared transaction cannot keep. */
-static void
-before_prepare(void)
+void
+paxos_transaction_check_prepare(void)
 {
-	paxos_guard_before_prepare();
 	paxos_identity_before_commit(true);
 	paxos_snapshot_send_before_commit();
 	check_transaction(true);
 	paxos_advisory_before_prepare();
+	paxos_dependents_before_commit();
 	paxos_refuse_unreplaced_calls();
+}
+
+/* PostgreSQL prepares the transaction on this node alone. */
+static void
+before_prepare(void)
+{
+	paxos_guard_before_prepare();
+	paxos_transaction_check_prepare();
 	paxos_writeset_before_prepare();
 }
 
@@ -189,6 +199,7 @@ at_abort(void)
 	/* Undo what an error has interrupted. */
 	paxos_index_builder_at_abort();
 	paxos_powers_at_rollback(TopSubTransactionId);
+	paxos_prepared_at_abort();
 	paxos_impostors_release();
 	paxos_becoming_at_abort();
 	paxos_proxy_at_abort();

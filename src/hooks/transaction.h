@@ -7,4 +7,7 @@
 
 extern void paxos_transaction_install(void);
 
+/* Deferred triggers have fired.  Raises an error if the transaction cannot be prepared. */
+extern void paxos_transaction_check_prepare(void);
+
 #endif /* PAXOS_HOOKS_TRANSACTION_H */

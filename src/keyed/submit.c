@@ -163,7 +163,7 @@ submit(const PaxosCommand *command, bool urgent, PaxosCommandResult *result)
 		}
 		if (!result->failed || result->sqlstate != ERRCODE_LOCK_NOT_AVAILABLE)
 			break;
-		if (!paxos_held_wait(command, &waited_us))
+		if (!paxos_held_wait_after(command, result, &waited_us))
 			break;
 	}
 

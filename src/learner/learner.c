@@ -65,6 +65,7 @@
 #include "learner/temporary.h"
 #include "learner/witness_roles.h"
 #include "parallel_apply/leader.h"
+#include "prepared/apply.h"
 #include "replicated/closed.h"
 #include "replicated/held.h"
 #include "replicated/parts.h"
@@ -526,6 +527,7 @@ look_after_tables(void)
 	{
 		any = paxos_becoming_look();
 		any |= paxos_held_look(&paxos_learner.committed);
+		any |= paxos_prepared_look();
 	}
 	PG_CATCH();
 	{

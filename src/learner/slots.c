@@ -72,6 +72,7 @@
 #include "logical/decoding.h"
 #include "parallel_apply/leader.h"
 #include "prefetch/learner.h"
+#include "prepared/apply.h"
 #include "replicated/closed.h"
 #include "replicated/database.h"
 #include "replicated/held.h"
@@ -230,6 +231,7 @@ apply_transaction(px_slot first, px_slot last, bool careful, px_value_view *judg
 	replicated = paxos_replicated_open();
 	paxos_window_begin();
 	paxos_part_begin();
+	paxos_prepared_begin();
 	paxos_prefetch_begin();
 
 	for (px_slot slot = first; slot <= last; slot++)
@@ -257,7 +259,7 @@ apply_transaction(px_slot first, px_slot last, bool careful, px_value_view *judg
 			give_way(last - first + 1, began);
 		MemoryContextReset(paxos_learner.value_cxt);
 		if (outcome->slots >= BATCH_SLOTS || bytes >= BATCH_BYTES ||
-			(slot < last && paxos_now_us() - began > BATCH_US) || outcome->new_definitions)
+			(slot < last && paxos_now_us() - began > BATCH_US) || outcome->ends_transaction)
 			break;
 
 		/* Its consumer is to see the transactions one by one. */
@@ -758,6 +760,7 @@ paxos_learner_apply(px_slot chosen)
 	{
 		paxos_learner.committed = working;
 		note_unflushed(commit_end, paxos_learner.committed.applied);
+		paxos_prepared_committed();
 		tell(outcome);
 		if (careful)
 			careful_slot = 0;
@@ -807,6 +810,7 @@ paxos_learner_load(void)
 	paxos_learner.other_kind =
 		now.applied > 0 && paxos_witness != (now.digest == PAXOS_DIGEST_OF_WITNESS);
 	paxos_learner.newcomer = paxos_snapshot_needed() || paxos_learner.other_kind;
+	paxos_prepared_load();
 
 	/* Before the watermark is published: who sees that this node has the data finds it open. */
 	if (paxos_learner.newcomer)

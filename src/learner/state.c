@@ -21,6 +21,7 @@
 #include "base/stand_aside.h"
 #include "learner/state.h"
 #include "parallel_apply/leader.h"
+#include "prepared/apply.h"
 #include "replicated/parts.h"
 #include "replicated/request.h"
 #include "replicated/window.h"
@@ -52,6 +53,7 @@ paxos_learner_clean_up(void)
 	paxos_request_reset();
 	paxos_window_reset();
 	paxos_part_reset();
+	paxos_prepared_reset();
 	MemoryContextSwitchTo(TopMemoryContext);
 	MemoryContextReset(paxos_learner.batch_cxt);
 	MemoryContextReset(paxos_learner.value_cxt);

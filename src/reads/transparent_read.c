@@ -147,7 +147,8 @@ ends_transaction(const Node *statement)
 	const TransactionStmt *transaction = (const TransactionStmt *) statement;
 
 	return IsA(statement, TransactionStmt) &&
-		   (transaction->kind == TRANS_STMT_COMMIT || transaction->kind == TRANS_STMT_ROLLBACK);
+		   (transaction->kind == TRANS_STMT_COMMIT || transaction->kind == TRANS_STMT_ROLLBACK ||
+			transaction->kind == TRANS_STMT_PREPARE);
 }
 
 static bool

@@ -37,6 +37,7 @@
 #include "command/command.h"
 #include "replicated/held.h"
 #include "replicated/parts.h"
+#include "replicated/pins.h"
 #include "replicated/watermark.h"
 #include "session/doomed.h"
 #include "session/send_parts.h"
@@ -92,6 +93,8 @@ any(const PaxosCommand *command, IsHeld is_held, const void *arg)
 		case PAXOS_COMMAND_SET:
 		case PAXOS_COMMAND_ANALYZE:
 		case PAXOS_COMMAND_MISSED:
+		case PAXOS_COMMAND_PREPARE:
+		case PAXOS_COMMAND_FINISH:
 		case PAXOS_COMMAND_PART:
 			break;
 	}
@@ -225,6 +228,16 @@ paxos_held_wait(const PaxosCommand *command, px_usec *waited_us)
 	}
 	paxos_waits_end(waits);
 	return true;
+}
+
+bool
+paxos_held_wait_after(const PaxosCommand *command, const PaxosCommandResult *result,
+					  px_usec *waited_us)
+{
+	px_slot blocker = paxos_pins_blocker(result);
+
+	return blocker != 0 ? paxos_pins_await(blocker, LockTimeout, waited_us)
+						: paxos_held_wait(command, waited_us);
 }
 
 bool

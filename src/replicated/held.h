@@ -6,6 +6,7 @@
 #define PAXOS_REPLICATED_HELD_H
 
 #include "command/command.h"
+#include "command/result.h"
 #include "replicated/watermark.h"
 
 /* ---- session ---- */
@@ -16,6 +17,10 @@
  * long the statement has waited so, in all its rounds; it begins with 0.
  */
 extern bool paxos_held_wait(const PaxosCommand *command, px_usec *waited_us);
+
+/* The same after that result, which may name a prepared transaction instead. */
+extern bool paxos_held_wait_after(const PaxosCommand *command, const PaxosCommandResult *result,
+								  px_usec *waited_us);
 
 /* Is the table held, as far as this node has applied the log? */
 extern bool paxos_held_here(int64 table_id);

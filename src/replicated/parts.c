@@ -30,6 +30,8 @@
  * version 4 on, if a set is lost because of a key, its parts stay until its session gives up, so that it can be
  * proposed again.
  *
+ * The parts of a prepared set must outlive its origin and the log.  They are copied to origin 0, and are then no set of this file.
+ *
  * Memory: a list of the sets there are, built from the table when the learner starts and
  * after an error; paxos.set_part has one entry in it for some hundred kilobytes.
  * A crash loses nothing.
@@ -177,8 +179,11 @@ paxos_part_begin(void)
 		px_node origin = (px_node) DatumGetInt32(paxos_own_value(parts, tuple, PAXOS_PART_ORIGIN));
 		uint64 incarnation = (uint64) paxos_own_int64(parts, tuple, PAXOS_PART_INCARNATION);
 		uint64 set = (uint64) paxos_own_int64(parts, tuple, PAXOS_PART_SET);
-		px_part_set *e = find_or_add(origin, incarnation, set);
+		px_part_set *e;
 
+		if (origin == PAXOS_NO_ORIGIN)
+			continue;
+		e = find_or_add(origin, incarnation, set);
 		e->n++;
 		if (DatumGetInt32(paxos_own_value(parts, tuple, PAXOS_PART_KEYS)) == HOLDS_TABLES)
 		{
@@ -583,6 +588,50 @@ paxos_part_finish(const PaxosReplicated *r, px_node origin, uint64 set)
 	index_close(index, NoLock);
 	table_close(parts, NoLock);
 	e->begins = false;
+}
+
+void
+paxos_part_keep_for_good(const PaxosReplicated *r, px_node origin, uint64 set)
+{
+	Relation index;
+	Relation parts = open_parts(&index);
+	ScanKeyData keys[4];
+	SysScanDesc scan = begin_scan(parts, index, keys, origin, incarnation_of(r, origin), set, 1);
+	MemoryContext cxt =
+		AllocSetContextCreate(CurrentMemoryContext, "paxos part", ALLOCSET_DEFAULT_SIZES);
+	HeapTuple tuple;
+
+	while (HeapTupleIsValid(tuple = systable_getnext_ordered(scan, ForwardScanDirection)))
+	{
+		MemoryContext old = MemoryContextSwitchTo(cxt);
+		Datum values[PAXOS_PART_COLUMNS];
+		bool nulls[PAXOS_PART_COLUMNS];
+
+		heap_deform_tuple(tuple, RelationGetDescr(parts), values, nulls);
+		paxos_reference_expand(values, SnapshotSelf);
+		values[PAXOS_PART_ORIGIN - 1] = Int32GetDatum(PAXOS_NO_ORIGIN);
+		values[PAXOS_PART_INCARNATION - 1] = Int64GetDatum(0);
+		paxos_own_insert(parts, values, nulls);
+		MemoryContextSwitchTo(old);
+		MemoryContextReset(cxt);
+	}
+	MemoryContextDelete(cxt);
+	paxos_end_ordered(scan, NoLock);
+	paxos_part_finish(r, origin, set);
+}
+
+void
+paxos_part_delete_kept(uint64 set)
+{
+	Relation index;
+	Relation parts = open_parts(&index);
+	ScanKeyData keys[4];
+	SysScanDesc scan = begin_scan(parts, index, keys, PAXOS_NO_ORIGIN, 0, set, 1);
+	HeapTuple tuple;
+
+	while (HeapTupleIsValid(tuple = systable_getnext_ordered(scan, ForwardScanDirection)))
+		CatalogTupleDelete(parts, &tuple->t_self);
+	paxos_end_ordered(scan, NoLock);
 }
 
 bool

@@ -51,6 +51,14 @@ extern PaxosWriteSet paxos_part_read_announcement(const PaxosReplicated *r, px_n
 extern void paxos_part_finish(const PaxosReplicated *r, px_node origin, uint64 set);
 extern void paxos_part_finished(const PaxosReplicated *r, px_node origin, uint64 set);
 
+/*
+ * The set is prepared.  From now on its parts are read under this origin, which is no node, and stay until the second call.
+ */
+#define PAXOS_NO_ORIGIN 0
+
+extern void paxos_part_keep_for_good(const PaxosReplicated *r, px_node origin, uint64 set);
+extern void paxos_part_delete_kept(uint64 set);
+
 /* Delete some of what no set needs any more, in a transaction of its own.  True: there is
  * more. */
 extern bool paxos_part_sweep(const PaxosReplicated *r);

@@ -669,6 +669,8 @@ paxos_roles_note_on_witness(const char *bytes, Size len)
 	if (decodes && command.kind == PAXOS_COMMAND_DDL)
 		paxos_witness_roles_stale = /* the latter can follow a conversion, which has brought roles */
 			command.u.ddl.kind == PAXOS_DDL_ROLE || command.u.ddl.kind == PAXOS_DDL_REPLICATE;
+	else if (decodes && command.kind == PAXOS_COMMAND_FINISH)
+		paxos_witness_roles_stale = command.u.finish.commits && command.u.finish.has_ddl;
 	else if (decodes && command.kind == PAXOS_COMMAND_SET)
 	{
 		/* A witness does not keep the parts that have brought earlier steps. */

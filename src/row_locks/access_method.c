@@ -10,6 +10,8 @@
  * A row is locked in the mode that the learners of other nodes will need.  That is PostgreSQL's own, except that
  * a change of any column of a unique index takes FOR UPDATE, even if the index is partial or on an expression.
  *
+ * Between that lock and the heap, a session waits for prepared transactions (prepared/row_wait.c).
+ *
  * After the heap has changed a row, the change is reported for the write set (writeset/changed_rows.c).  An AFTER trigger
  * would need memory for each row until the statement ends.
  *
@@ -39,6 +41,7 @@
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "base/trial.h"
+#include "prepared/row_wait.h"
 #include "row_locks/access_method.h"
 #include "row_locks/child_key.h"
 #include "row_locks/lock_key.h"
@@ -216,8 +219,8 @@ lock_stored_row(Relation rel, ItemPointer tid, Operation operation, LockTupleMod
 	return acquire(&wanted, rel, policy);
 }
 
-static void
-lock_new_rows(Relation rel, TupleTableSlot **rows, int n)
+static inline void
+lock_new_values(Relation rel, TupleTableSlot **rows, int n)
 {
 	PaxosRowLocks wanted;
 	PaxosLockKeys *keys = begin_locks(rel, &wanted);
@@ -231,6 +234,64 @@ lock_new_rows(Relation rel, TupleTableSlot **rows, int n)
 		return;
 	(void) acquire(&wanted, rel, LockWaitBlock);
 }
+
+static void
+lock_new_rows(Relation rel, TupleTableSlot **rows, int n)
+{
+	lock_new_values(rel, rows, n);
+	if (paxos_pins_exist())
+		paxos_prepared_await_new_rows(rel, rows, n);
+}
+
+/* ---- the heap's functions, where rows may be prepared ---- */
+
+static TM_Result
+delete_unless_prepared(Relation rel, ItemPointer tid, CommandId cid, Snapshot snapshot,
+					   Snapshot crosscheck, bool wait, TM_FailureData *failure,
+					   bool changing_partition)
+{
+	PaxosRowRequest request = {rel, *tid, LockTupleExclusive, XLTW_Delete, NULL, LockWaitBlock};
+	TM_Result result;
+
+	(void) paxos_prepared_await_row(&request);
+	result =
+		heap->tuple_delete(rel, tid, cid, snapshot, crosscheck, wait, failure, changing_partition);
+	paxos_prepared_leave_queue(&request);
+	return result;
+}
+
+static TM_Result
+update_unless_prepared(Relation rel, ItemPointer tid, TupleTableSlot *row, CommandId cid,
+					   Snapshot snapshot, Snapshot crosscheck, bool wait, TM_FailureData *failure,
+					   LockTupleMode *mode, PaxosUpdateIndexes *indexes)
+{
+	PaxosRowRequest request = {rel, *tid, LockTupleNoKeyExclusive, XLTW_Update, row, LockWaitBlock};
+	TM_Result result;
+
+	(void) paxos_prepared_await_row(&request);
+	paxos_row_prepare(rel);
+	result =
+		heap->tuple_update(rel, tid, row, cid, snapshot, crosscheck, wait, failure, mode, indexes);
+	paxos_prepared_leave_queue(&request);
+	return result;
+}
+
+static TM_Result
+lock_unless_prepared(Relation rel, ItemPointer tid, Snapshot snapshot, TupleTableSlot *row,
+					 CommandId cid, LockTupleMode mode, LockWaitPolicy policy, uint8 flags,
+					 TM_FailureData *failure)
+{
+	PaxosRowRequest request = {rel, *tid, mode, XLTW_Lock, NULL, policy};
+	TM_Result result;
+
+	if (!paxos_prepared_await_row(&request))
+		return TM_WouldBlock;
+	result = heap->tuple_lock(rel, tid, snapshot, row, cid, mode, policy, flags, failure);
+	paxos_prepared_leave_queue(&request);
+	return result;
+}
+
+#define BEHIND_PREPARED(waiting, plain) (paxos_rows_may_be_prepared() ? (waiting) : heap->plain)
 
 /* ---- the callbacks ---- */
 
@@ -377,7 +438,7 @@ tuple_delete(Relation rel, ItemPointer tid, CommandId cid, Snapshot snapshot, Sn
 	paxos_row_priority_wait(RelationGetRelid(rel));
 	(void) lock_stored_row(rel, tid, OPERATION_DELETE, LockTupleExclusive, NULL, LockWaitBlock);
 	return finish_change(
-		heap->tuple_delete(rel, tid, cid, snapshot, crosscheck, wait, failure, changing_partition),
+		BEHIND_PREPARED(delete_unless_prepared, tuple_delete)(rel, tid, cid, snapshot, crosscheck, wait, failure, changing_partition),
 		mark, rel, tid, NULL);
 }
 
@@ -395,7 +456,7 @@ tuple_update(Relation rel, ItemPointer tid, TupleTableSlot *row, CommandId cid, 
 	paxos_fixed_rows_check(rel, &row, 1, &before);
 	paxos_row_prepare(rel);
 	return finish_change(
-		heap->tuple_update(rel, tid, row, cid, snapshot, crosscheck, wait, failure, mode, indexes),
+		BEHIND_PREPARED(update_unless_prepared, tuple_update)(rel, tid, row, cid, snapshot, crosscheck, wait, failure, mode, indexes),
 		mark, rel, &before, row);
 }
 
@@ -418,13 +479,13 @@ lock_versions(Relation rel, ItemPointer tid, Snapshot snapshot, TupleTableSlot *
 		mode == LockTupleKeyShare ? flags & TUPLE_LOCK_FLAG_LOCK_UPDATE_IN_PROGRESS : 0;
 
 	paxos_row_priority_wait(RelationGetRelid(rel));
-	if (!paxos_row_locks_wanted())
+	if (!paxos_row_locks_wanted() && (!paxos_rows_may_be_prepared() || paxos_runs_replicated_ddl()))
 		return heap->tuple_lock(rel, tid, snapshot, row, cid, mode, policy, flags, failure);
 	for (;;)
 	{
 		result =
 			lock_stored_row(rel, tid, OPERATION_LOCK, mode, NULL, policy)
-				? heap->tuple_lock(rel, tid, snapshot, row, cid, mode, policy, of_version, failure)
+				? BEHIND_PREPARED(lock_unless_prepared, tuple_lock)(rel, tid, snapshot, row, cid, mode, policy, of_version, failure)
 				: TM_WouldBlock;
 
 		/* All further versions are this transaction's.  The executor asks which command made the last. */

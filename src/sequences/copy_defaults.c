@@ -198,7 +198,9 @@ paxos_copy_with_sequences(const CopyStmt *stmt, const char *query_string,
 		return false;
 
 	/* Lock first, so that the sequence of a column keeps its mode. */
-	rel = table_openrv(stmt->relation, RowExclusiveLock);
+	rel = table_openrv_extended(stmt->relation, RowExclusiveLock, true);
+	if (rel == NULL)
+		return false; /* the next hook may give the name a meaning, as Citus does */
 	supplied = CopyGetAttnums(RelationGetDescr(rel), rel, stmt->attlist);
 	if (!paxos_ordered_any() || !needs_sequence_default(stmt, rel, supplied) ||
 		check_enable_rls(RelationGetRelid(rel), InvalidOid, false) == RLS_ENABLED)

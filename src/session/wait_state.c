@@ -77,7 +77,8 @@ paxos_waits_shmem_init(void)
 static bool
 watches(PaxosWaitKind kind)
 {
-	return kind == PAXOS_WAIT_LOCK || kind == PAXOS_WAIT_CHANGE || kind == PAXOS_WAIT_ROW_LOCK;
+	return kind == PAXOS_WAIT_LOCK || kind == PAXOS_WAIT_CHANGE || kind == PAXOS_WAIT_ROW_LOCK ||
+		   kind == PAXOS_WAIT_PREPARED;
 }
 
 static void

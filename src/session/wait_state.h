@@ -17,6 +17,7 @@ typedef enum PaxosWaitKind
 	PAXOS_WAIT_MEMBERS,  /* for the members, in a function that changes who they are */
 	PAXOS_WAIT_ROW_LOCK, /* for a cluster-wide row lock; subject: the number of the table */
 	PAXOS_WAIT_MEMORY,   /* for room in paxos.queue_memory */
+	PAXOS_WAIT_PREPARED, /* for a prepared transaction; subject: the slot that has prepared it */
 } PaxosWaitKind;
 
 typedef struct PaxosWaits

@@ -101,6 +101,7 @@
 #include "logical/slots.h"
 #include "logical/subscribed.h"
 #include "logical/subscription_apply.h"
+#include "prepared/table.h"
 #include "privileges/snapshot.h"
 #include "replicated/closed.h"
 #include "replicated/database.h"
@@ -728,7 +729,7 @@ is_replaced(const char *name)
 	static const char *const names[] = {
 		"request",         "window",         "set_part",           "recorded",
 		"change",          "sequence_range", PAXOS_PROGRESS_TABLE, PAXOS_SUBSCRIPTIONS_TABLE,
-		PAXOS_STATES_TABLE};
+		PAXOS_STATES_TABLE, PAXOS_PREPARED_TABLE};
 
 	for (int i = 0; i < lengthof(names); i++)
 	{
@@ -984,6 +985,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	if (!comes(parts, PAXOS_KV_VERSION_TABLE_ID))
 		paxos_own_table_clear("kv_version");
 	paxos_own_table_clear(PAXOS_PROGRESS_TABLE);
+	paxos_own_table_clear(PAXOS_PREPARED_TABLE);
 	paxos_database_clear();
 	paxos_large_objects_drop();
 

@@ -82,6 +82,7 @@
 #include "large_objects/snapshot.h"
 #include "logical/progress.h"
 #include "logical/subscription_rows.h"
+#include "prepared/table.h"
 #include "privileges/deparse.h"
 #include "replicated/database.h"
 #include "replicated/part_reference.h"
@@ -285,7 +286,7 @@ keep_snapshot(void)
 {
 	static const char *const own[] = {
 		"replicated", "tables", "request",  "configuration", "window",
-		"set_part",   "object", "recorded", "change",        PAXOS_LARGE_OBJECT_TABLE};
+		"set_part",   "object", "recorded", "change", PAXOS_LARGE_OBJECT_TABLE, PAXOS_PREPARED_TABLE};
 	List *locked = NIL;
 
 	paxos_read_as_it_is = true;
@@ -332,6 +333,7 @@ paxos_sql_snapshot_open(PG_FUNCTION_ARGS)
 	Oid progress = paxos_internal_relid(PAXOS_PROGRESS_TABLE);
 	Oid subscriptions = paxos_internal_relid(PAXOS_SUBSCRIPTIONS_TABLE);
 	Oid database = paxos_internal_relid(PAXOS_DATABASE_TABLE);
+	Oid prepared = paxos_internal_relid(PAXOS_PREPARED_TABLE);
 
 	(void) paxos_peer_check(fcinfo, NULL);
 	if (PG_GETARG_INT32(1) < paxos_protocol_min) /* the caller would expect another format */
@@ -397,6 +399,8 @@ paxos_sql_snapshot_open(PG_FUNCTION_ARGS)
 		(void) add_part(0, paxos_internal_relid("sequence_range"));
 	if (OidIsValid(paxos_large_object_next(InvalidOid, kept)))
 		(void) add_part(0, paxos_internal_relid(PAXOS_LARGE_OBJECT_TABLE));
+	if (OidIsValid(prepared) && has_rows(prepared))
+		(void) add_part(0, prepared);
 	if (OidIsValid(progress) && has_rows(progress))
 		(void) add_part(0, progress);
 	if (OidIsValid(subscriptions) && has_rows(subscriptions))

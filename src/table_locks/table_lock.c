@@ -9,7 +9,8 @@
  *	   that lock.  Without it, two of them could each win on some nodes, and deadlock.
  *	2. It requests the table lock on all nodes at once, so that later sessions queue behind it
  *	   everywhere.  On the other nodes a proxy holds the lock (table_locks/proxy.c).
- *	3. It waits until this node has applied what the former holders have committed.
+ *	3. It waits until this node has applied what the former holders have committed, and for those
+ *	   that they have prepared.
  *
  * Until then the learners keep working on the table (table_locks/bypass.c).  When the transaction
  * ends, each proxy releases its locks as soon as its node has applied the result.
@@ -40,6 +41,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "ddl/catalog/name_parts.h"
+#include "replicated/pins.h"
 #include "session/command_lock.h"
 #include "session/fitness.h"
 #include "session/wait.h"
@@ -229,6 +231,22 @@ wait_for_learner(TableLock *lock)
 	lock->shared = false;
 }
 
+/* The learners still share the lock, and so can commit them.  Returns false instead of a wait that is not allowed. */
+static bool
+wait_for_prepared(const TableLock *lock)
+{
+	px_usec waited_us = 0;
+	px_slot blocker;
+
+	while (lock->sequence_of == 0 && (blocker = paxos_pins_table_blocker(lock->id, lock->mode)) != 0)
+	{
+		if (lock->nowait)
+			return false;
+		paxos_pins_await_lock(blocker, &waited_us);
+	}
+	return true;
+}
+
 /* 'came_first', unless NULL, is set to whether the arbiter lock was free. */
 static PaxosLockAnswer
 acquire(TableLock *lock, bool *came_first)
@@ -251,6 +269,8 @@ acquire(TableLock *lock, bool *came_first)
 	if (answer != PAXOS_LOCK_GRANTED)
 		return answer;
 	(void) paxos_wait_read_index();
+	if (!wait_for_prepared(lock))
+		return PAXOS_LOCK_BUSY;
 
 	paxos_bypass_end();
 	wait_for_learner(lock);

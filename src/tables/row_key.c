@@ -23,6 +23,7 @@
 #include <math.h>
 
 #include "access/genam.h"
+#include "access/htup_details.h"
 #include "access/sysattr.h"
 #include "access/transam.h"
 #include "catalog/pg_index.h"
@@ -129,6 +130,38 @@ paxos_keys_of(Relation rel, int64 table_id)
 		index_close(index, AccessShareLock);
 	}
 	list_free(indexes);
+	return keys;
+}
+
+static bool
+is_exact(const KeyIndex *k, Relation index)
+{
+	bool exact = !k->coarse && heap_attisnull(index->rd_indextuple, Anum_pg_index_indpred, NULL);
+
+	for (int i = 0; i < k->n && exact; i++)
+		exact = paxos_key_tells_apart(k->type[i]);
+	return exact;
+}
+
+PaxosKeys *
+paxos_exact_keys_of(Relation rel, int64 table_id)
+{
+	List *indexes = RelationGetIndexList(rel);
+	PaxosKeys *keys = palloc_object(PaxosKeys);
+	ListCell *lc;
+
+	*keys = (PaxosKeys){table_id, 0, palloc0_array(KeyIndex, list_length(indexes) + 1), -1};
+	foreach (lc, indexes)
+	{
+		Relation index = index_open(lfirst_oid(lc), AccessShareLock);
+
+		if (index->rd_index->indisunique && !paxos_index_is_pending(lfirst_oid(lc)))
+		{
+			describe(&keys->at[keys->n], rel, index);
+			keys->n += is_exact(&keys->at[keys->n], index);
+		}
+		index_close(index, AccessShareLock);
+	}
 	return keys;
 }
 

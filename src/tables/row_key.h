@@ -14,6 +14,9 @@ typedef struct PaxosKeys PaxosKeys;
 /* Of an open, locked table; lives in the current memory context. */
 extern PaxosKeys *paxos_keys_of(Relation rel, int64 table_id);
 
+/* Only the keys that no rows share but duplicates.  For paxos_keys_of_row(). */
+extern PaxosKeys *paxos_exact_keys_of(Relation rel, int64 table_id);
+
 /* None is an expression, or of a type whose values are not told apart. */
 extern bool paxos_keys_are_plain(const PaxosKeys *keys);
 

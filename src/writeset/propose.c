@@ -42,6 +42,9 @@
  * behind it (a full NOTIFY queue, for example) can fail: then the session is told
  * 40003 (writeset/cancel.c), and the set is applied nevertheless.
  *
+ * A set that would change what a prepared transaction has pinned waits for that, and is proposed again.  One that is to be
+ * prepared itself gets a result instead of a turn (prepared/prepare.c).
+ *
  * A statement that stands alone is proposed before its commit, by writeset/repeat.c.
  *
  * State: per transaction, in memory of the transaction; it goes with it.  A crash of the
@@ -52,6 +55,7 @@
 #include "access/xact.h"
 #include "libpq/be-fsstubs.h"
 #include "storage/predicate.h"
+#include "storage/proc.h"
 #include "utils/snapmgr.h"
 
 #include "base/error.h"
@@ -61,6 +65,7 @@
 #include "command/result.h"
 #include "parallel_apply/origin.h"
 #include "replicated/history.h"
+#include "replicated/pins.h"
 #include "replicated/set_feature.h"
 #include "replicated/set_index.h"
 #include "replicated/turn.h"
@@ -99,6 +104,7 @@ typedef struct Proposal
 	int n_changed;
 	PaxosTurnTables tables;
 	PaxosAnnouncement announced;
+	px_usec waited_us; /* for prepared transactions */
 } Proposal;
 
 /* All that a change of would make the set lose. */
@@ -267,7 +273,7 @@ choose_base(Proposal *p)
 		f->check();
 }
 
-/* Returns true when the session has its turn, or false with the reason why it gets none. */
+/* Returns true when the session has its turn or the set is prepared, or false with the reason why it gets none. */
 static bool
 submit(Proposal *p, int attempt, PaxosCommandResult *result)
 {
@@ -284,10 +290,30 @@ submit(Proposal *p, int attempt, PaxosCommandResult *result)
 	bytes = paxos_command_encode(&p->command, &len);
 	bytes = paxos_submit_set(bytes, len, p->may_leave && w->n_parts == 0, paxos_row_queue_call_next,
 							 &len, &decided_at);
-	if (bytes != NULL && (!paxos_result_decode(bytes, len, result) || !result->failed))
+	if (bytes == NULL)
+		return true;
+	if (!paxos_result_decode(bytes, len, result) ||
+		(!result->failed && p->command.kind != PAXOS_COMMAND_PREPARE))
 		ereport(ERROR, (errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
 						errmsg("outcome of the transaction is unknown")));
-	return bytes == NULL;
+	return !result->failed;
+}
+
+/*
+ * PostgreSQL would not wait here, so the other transaction may in turn be waiting for another branch of this one, in
+ * another database.  No detector would see that deadlock.
+ */
+static void
+await_prepared(Proposal *p, px_slot blocker, const PaxosCommandResult *result)
+{
+	if (p->command.kind != PAXOS_COMMAND_PREPARE ||
+		(LockTimeout > 0 && LockTimeout < DeadlockTimeout))
+		paxos_pins_await_lock(blocker, &p->waited_us);
+	else if (!paxos_pins_await(blocker, DeadlockTimeout, &p->waited_us))
+		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+						errmsg("could not serialize access due to a prepared transaction"),
+						errdetail_internal("%s", result->detail),
+						errhint("The transaction might succeed if retried.")));
 }
 
 /* Returns only if another attempt can succeed. */
@@ -299,6 +325,11 @@ handle_failure(Proposal *p, int attempt, PaxosCommandResult *result)
 
 	PAXOS_EACH_FEATURE (f, after_failure)
 		f->after_failure();
+	if (paxos_pins_blocker(result) != 0)
+	{
+		await_prepared(p, paxos_pins_blocker(result), result);
+		return;
+	}
 	if (result->sqlstate == ERRCODE_SNAPSHOT_TOO_OLD && attempt < MAX_PROPOSALS)
 		return;
 	reads = advance_snapshot(w, p->set, paxos_turn_base());
@@ -362,8 +393,9 @@ take_turn(const Proposal *p)
 	paxos_commit_ready();
 }
 
+/* 'as' is NULL for a commit. */
 static void
-propose(PaxosCapture *set, bool repeatable)
+propose(PaxosCapture *set, bool repeatable, PaxosPreparation *as)
 {
 	MemoryContext old = MemoryContextSwitchTo(set->cxt);
 	Proposal p = {set};
@@ -371,7 +403,13 @@ propose(PaxosCapture *set, bool repeatable)
 
 	begin(&p, repeatable);
 	assemble(&p);
-	prepare_turn(&p);
+	if (as == NULL)
+		prepare_turn(&p);
+	else
+	{
+		p.command.kind = PAXOS_COMMAND_PREPARE;
+		p.command.u.prepare.as = as;
+	}
 	for (int attempt = 1;; attempt++)
 	{
 		choose_base(&p);
@@ -379,7 +417,10 @@ propose(PaxosCapture *set, bool repeatable)
 			break;
 		handle_failure(&p, attempt, &result);
 	}
-	take_turn(&p);
+	if (as == NULL)
+		take_turn(&p);
+	else
+		paxos_sent.decided = true;
 	paxos_turn_close_tables(&p.tables);
 	PopActiveSnapshot();
 	MemoryContextSwitchTo(old);
@@ -419,7 +460,7 @@ propose_changes(bool repeatable)
 	if (!paxos_writeset_pending())
 		return false;
 	paxos_beside_commit();
-	propose(paxos_capture_current(), repeatable);
+	propose(paxos_capture_current(), repeatable, NULL);
 	return true;
 }
 
@@ -457,7 +498,7 @@ propose_notifications(bool needed)
 		return;
 	paxos_beside_commit();
 	if ((set = paxos_capture_for_notifications()) != NULL)
-		propose(set, false);
+		propose(set, false, NULL);
 }
 
 /* If the set is certified already, writeset/repeat.c has done all this. */
@@ -480,13 +521,35 @@ paxos_writeset_before_commit(void)
 		paxos_on_commit_done();
 }
 
+static void
+refuse_to_prepare(void)
+{
+	ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("cannot PREPARE a transaction that has used consensus tables and changed "
+						   "local objects"),
+					errhint("Use two transactions.")));
+}
+
+bool
+paxos_writeset_prepare(PaxosPreparation *as)
+{
+	(void) let_features_join();
+	paxos_beside_commit();
+	if (paxos_capture_local())
+		refuse_to_prepare();
+	if (!paxos_writeset_pending() && (paxos_extra_rows_need() == PAXOS_EXTRA_NEVER ||
+									  paxos_capture_for_notifications() == NULL))
+		return false;
+	propose(paxos_capture_current(), false, as);
+	return true;
+}
+
 void
 paxos_writeset_before_prepare(void)
 {
 	(void) let_features_join();
 	if (paxos_capture_current() != NULL)
-		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("cannot PREPARE a transaction that has used consensus tables")));
+		refuse_to_prepare();
 }
 
 void

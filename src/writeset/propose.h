@@ -15,6 +15,9 @@
  */
 extern bool paxos_writeset_certify(void);
 
+/* The same for PREPARE TRANSACTION.  True: all nodes store the set, and the transaction is to be rolled back. */
+extern bool paxos_writeset_prepare(PaxosPreparation *as);
+
 /* Has the transaction changed or locked anything that its commit will propose? */
 extern bool paxos_writeset_pending(void);
 

@@ -942,7 +942,7 @@ paxos_ddl_execute(const PaxosCommandCall *call, PaxosCommandResult *result)
 	paxos_ddl_apply(op, call->slot, call->index, paxos_execution.working, call->origin);
 	paxos_change_defines(op);
 	*result = (PaxosCommandResult){.applied = true};
-	paxos_execution.outcome->new_definitions |= op->kind != PAXOS_DDL_RAISE;
+	paxos_execution.outcome->ends_transaction |= op->kind != PAXOS_DDL_RAISE;
 }
 
 void

@@ -453,7 +453,7 @@ paxos_ddl_submit(PaxosDdlOp *op)
 		(op->flags & PAXOS_DDL_EMPTY) != 0)
 		return false;
 	if (result.failed && result.sqlstate == ERRCODE_LOCK_NOT_AVAILABLE &&
-		paxos_held_wait(&command, &attempt.held_us))
+		paxos_held_wait_after(&command, &result, &attempt.held_us))
 		return false;
 	if (!aside && (!result.failed || !of_definitions(result.sqlstate)))
 	{

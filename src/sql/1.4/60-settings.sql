@@ -75,7 +75,8 @@ BEGIN
     WHEN 'max_active_replication_origins' THEN
         SELECT 'replication origins' INTO too_low_for FROM pg_replication_origin_status HAVING count(*) > new_value::int;
     WHEN 'max_prepared_transactions' THEN
-        SELECT 'prepared transactions' INTO too_low_for FROM pg_prepared_xacts HAVING count(*) > new_value::int;
+        SELECT 'prepared transactions' INTO too_low_for FROM pg_locks WHERE pid IS NULL AND locktype = 'transactionid'
+        HAVING count(DISTINCT virtualtransaction) > new_value::int;
     WHEN 'max_replication_slots' THEN
         SELECT 'replication slots or origins' INTO too_low_for FROM pg_replication_slots
         HAVING greatest(count(*), (SELECT count(*) FROM pg_replication_origin_status)) > new_value::int;
