@@ -39,6 +39,7 @@
 #include "ddl/origin/members.h"
 #include "hooks/transaction.h"
 #include "large_objects/capture.h"
+#include "leases/advisory.h"
 #include "prepared/finish.h"
 #include "prepared/list.h"
 #include "prepared/prepare.h"

@@ -269,7 +269,6 @@ update_unless_prepared(Relation rel, ItemPointer tid, TupleTableSlot *row, Comma
 	TM_Result result;
 
 	(void) paxos_prepared_await_row(&request);
-	paxos_row_prepare(rel);
 	result =
 		heap->tuple_update(rel, tid, row, cid, snapshot, crosscheck, wait, failure, mode, indexes);
 	paxos_prepared_leave_queue(&request);
