@@ -84,30 +84,30 @@ mode_of_single_holder(const HeapTupleHeaderData *header)
 														  : LockTupleNoKeyExclusive;
 }
 
-static HeapTupleHeaderData
-read_header(PaxosRowRequest *request)
+static void
+read_header(PaxosRowRequest *request, HeapTupleHeaderData *header)
 {
 	Buffer buffer = ReadBuffer(request->rel, ItemPointerGetBlockNumber(&request->tid));
 	OffsetNumber offset = ItemPointerGetOffsetNumber(&request->tid);
 	Page page = BufferGetPage(buffer);
-	HeapTupleHeaderData header = {.t_infomask = HEAP_XMAX_INVALID};
 
 	LockBuffer(buffer, BUFFER_LOCK_SHARE);
 	if (offset <= PageGetMaxOffsetNumber(page) && ItemIdIsNormal(PageGetItemId(page, offset)))
-		memcpy(&header, PageGetItem(page, PageGetItemId(page, offset)), SizeofHeapTupleHeader);
+		memcpy(header, PageGetItem(page, PageGetItemId(page, offset)), SizeofHeapTupleHeader);
 	UnlockReleaseBuffer(buffer);
-	return header;
 }
 
 static Holders
 holders_of(PaxosRowRequest *request)
 {
-	HeapTupleHeaderData header = read_header(request);
-	TransactionId xmax = header.t_choice.t_heap.t_xmax;
+	HeapTupleHeaderData header = {.t_infomask = HEAP_XMAX_INVALID};
+	TransactionId xmax;
 	MultiXactMember *members;
 	Holders holders = {0};
 	int n;
 
+	read_header(request, &header);
+	xmax = header.t_choice.t_heap.t_xmax;
 	if ((header.t_infomask & (HEAP_XMAX_INVALID | HEAP_XMAX_COMMITTED)) != 0 ||
 		!TransactionIdIsValid(xmax) || HEAP_LOCKED_UPGRADED(header.t_infomask))
 		return holders;

@@ -519,6 +519,9 @@ suggest_for_alarm(const Cluster *cluster, const Member *member, int row)
 								starts_with(field(member->alarms, row, "detail"), "the authority"));
 	else if (equal(alarm, "setting not adopted"))
 		suggest(CHECK, "to see why", paxosctl_on(member, "config show"));
+	else if (equal(alarm, "prepared transaction"))
+		suggest(CHECK, "to see who has prepared it, and when",
+				sql_on(member, "TABLE pg_prepared_xacts"));
 	else if (equal(alarm, "log not written"))
 		suggest_disk_check(member);
 	else if (equal(alarm, "corrupt value"))

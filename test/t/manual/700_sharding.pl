@@ -7,8 +7,8 @@ use PaxosCluster;
 use Test::More;
 
 my $page = PaxosCluster::Node::slurp("$FindBin::RealBin/../../../docs/sharding.md");
-my ($on_shard, $on_router, $example, @more) = $page =~ /^```sql\n(.*?)^```/msg;
-is(scalar @more, 0, 'the page has three blocks');
+my ($on_shard, $on_router, $example, $two_phase, @more) = $page =~ /^```sql\n(.*?)^```/msg;
+is(scalar @more, 0, 'the page has four blocks');
 
 # postgres_fdw insists that the server asks an unprivileged role for its password.
 sub require_password
@@ -22,7 +22,7 @@ sub require_password
 	return;
 }
 
-my @shards = map { PaxosCluster->new(nodes => 3, database => 'app', relay => 1, prepare => \&require_password) } 0, 1;
+my @shards = map { PaxosCluster->new(nodes => 3, database => 'app', relay => 1, conf => 'max_prepared_transactions = 1', prepare => \&require_password) } 0, 1;
 $_->sql(q{CREATE ROLE app LOGIN PASSWORD 'secret'}) for $shards[0]->nodes;
 $shards[1]->node(1)->sql(q{SELECT paxos_replicate_database(); CREATE ROLE app LOGIN PASSWORD 'secret'});
 for my $shard (@shards)
@@ -34,6 +34,12 @@ for my $shard (@shards)
 my $router = PaxosCluster->new(nodes => 1, extension => 0)->node(1);
 $router->sql("CREATE ROLE app LOGIN; $on_router");
 is($router->sql($example, user => 'app'), '1000|99990', 'the example runs');
+
+my ($prepare, $commit) = split /^-- when.*/m, $two_phase;
+$_->node(1)->sql($prepare) for @shards;
+$_->node(2)->sql($commit) for @shards;
+is($router->sql('SELECT sum(balance) FROM account', user => 'app'), 99980, 'so does the two-phase commit');
+$router->sql('UPDATE account SET balance = balance + 10 WHERE id = 1', user => 'app');
 
 my ($app, $other) = map { $router->session(user => 'app') } 1, 2;
 my @ids = map { [ split /\n/, $_->node(3)->sql_after_barrier('SELECT id FROM account WHERE id > 1 ORDER BY id') ] } @shards;

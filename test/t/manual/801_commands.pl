@@ -45,9 +45,9 @@ cmp_ok(scalar @tags, '>', 180, "PostgreSQL's command tags");
 is(join(', ', grep { !$class_of{$_} } @tags), '', '... are all classified');
 
 # Their effect on other nodes comes later, or is not one on the database's catalogs or rows, and has tests of its own.
-my %tried = map { $_ => 1 } 'ANALYZE', 'LOCK TABLE', 'NOTIFY', grep { /^SELECT FOR/ } @tags;
+my %tried = map { $_ => 1 } 'ANALYZE', 'LOCK TABLE', 'NOTIFY', grep { /^SELECT FOR|PREPARE TRANSACTION| PREPARED/ } @tags;
 
-my $c = PaxosCluster->new(nodes => 2, conf => "max_prepared_transactions = 1\nallow_in_place_tablespaces = on\nautovacuum = off");
+my $c = PaxosCluster->new(nodes => 2, conf => "allow_in_place_tablespaces = on\nautovacuum = off");
 $c->await_followers;
 my ($n1, $n2) = $c->nodes;
 $_->sql('CREATE ROLE boss') for $c->nodes;
@@ -239,8 +239,6 @@ CLOSE CURSOR ALL: CLOSE ALL
 COMMIT
 START TRANSACTION
 ROLLBACK
-COMMIT PREPARED: BEGIN; PREPARE TRANSACTION 'p'; COMMIT PREPARED 'p'
-ROLLBACK PREPARED: BEGIN; PREPARE TRANSACTION 'p'; ROLLBACK PREPARED 'p'
 SET work_mem = '5MB'
 SHOW work_mem
 RESET work_mem
@@ -271,7 +269,6 @@ CREATE ACCESS METHOD m TYPE TABLE HANDLER heap_tableam_handler
 CREATE LANGUAGE l HANDLER plpgsql_call_handler
 CREATE TRANSFORM FOR bigint LANGUAGE sql (FROM SQL WITH FUNCTION prsd_lextype(internal))
 SECURITY LABEL ON TABLE t IS 'secret'
-PREPARE TRANSACTION: BEGIN; TABLE t; PREPARE TRANSACTION 'p'; ROLLBACK
 
 CREATE PUBLICATION p FOR TABLES IN SCHEMA public
 ALTER PUBLICATION p SET TABLE t

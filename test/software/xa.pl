@@ -1,15 +1,14 @@
-# Money moves between two clusters through pgJDBC's XAResource (test/lib/Transfers.java), while nodes of both and the
+# Money moves between two clusters through pgJDBC's XAResource (Transfers.java), while nodes of both and the
 # coordinator are killed and a node joins.  Recovery goes through other nodes than those that have prepared.
 use strict;
 use warnings;
 use File::Basename qw(dirname);
-use File::Spec;
 use PaxosCluster;
 use POSIX ();
 use Test::More;
 
 my $DRIVER = '/usr/share/java/postgresql.jar';
-plan skip_all => 'needs a JDK and libpostgresql-jdbc-java' if !-e $DRIVER || !grep { -x "$_/javac" } File::Spec->path;
+plan skip_all => 'pgJDBC is not installed' if !-e $DRIVER;
 
 my @banks = map { PaxosCluster->new(nodes => 3, conf => "max_prepared_transactions = 20\n") } 1, 2;
 $_->node(1)->sql(<<'SQL') for @banks;
@@ -19,7 +18,7 @@ CREATE TABLE transfer (id text PRIMARY KEY);
 INSERT INTO account SELECT generate_series(1, 20), 1000;
 SQL
 my $dir = $banks[0]{dir};
-system('javac', '-d', $dir, dirname($INC{'PaxosCluster.pm'}) . '/Transfers.java') == 0 or die "javac failed\n";
+system('javac', '-d', $dir, dirname(__FILE__) . '/Transfers.java') == 0 or die "javac failed\n";
 
 my $coordinator;
 END { kill 'KILL', $coordinator if $coordinator }

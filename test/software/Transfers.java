@@ -1,4 +1,4 @@
-// A small XA transaction manager for test/t/transactions/1763_xa.pl.  It presumes abort: a transfer is committed if it is in the
+// A small XA transaction manager for xa.pl.  It presumes abort: a transfer is committed if it is in the
 // file of decisions.
 //
 // Usage: Transfers {undecided | decided | half | recover} DECISIONS PORT PORT
