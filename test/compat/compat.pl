@@ -32,7 +32,8 @@ my @all = qw([test_setup] insert insert_conflict [create_misc] create_table [cre
   privileges matview lock replica_identity rowsecurity identity generated generated_stored create_table_like
   merge tsrf tid generated_virtual rules foreign_key window portals_p2 combocid
   plancache limit plpgsql copy2 temp domain rangefuncs prepare truncate alter_table sequence polymorphism rowtypes returning largeobject with
-  partition_prune indexing enum jsonb groupingsets event_trigger fast_default inherit typed_table vacuum cluster async dependency);
+  partition_prune indexing enum jsonb groupingsets event_trigger fast_default inherit typed_table vacuum cluster async dependency
+  prepared_xacts);
 
 # PostgreSQL 18 has split "generated" in two.
 @all = grep { !/^generated/ || -f "$regress/sql/$_.sql" } @all;
@@ -208,6 +209,9 @@ sub run_script
 	my $text = slurp("$regress/sql/" . ($entry =~ s/[\[\]]//gr) . '.sql');
 	my @others = $mode eq 'keyed' ? ($c->nodes)[ 1, 2 ] : ();
 	$text = Script::keyed($text) if $mode eq 'keyed' && $entry !~ /^\[/;
+
+	# Its one session issues DDL while DDL is prepared, and would wait for itself.
+	$text = "SET lock_timeout = '2s'; $text" if $entry eq 'prepared_xacts';
 	spew("$base.sql", $text);
 
 	# An interleaved sequence counts in steps of 32.

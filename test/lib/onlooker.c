@@ -4,6 +4,8 @@
  *	  does: it keeps an entry for each utility statement in the memory in which that runs, takes
  *	  it back when the memory goes, and wants none to be there when the next statement of a
  *	  client begins (pgaudit does so).  It logs the tag and text of each that has ended well.
+ *
+ *	  It also answers a COPY into "no_table" itself, as Citus does for the names of its results.
  */
 #include "postgres.h"
 
@@ -34,6 +36,14 @@ forget(void *arg)
 	}
 }
 
+static bool
+is_own_copy(const Node *stmt)
+{
+	const RangeVar *target = IsA(stmt, CopyStmt) ? ((const CopyStmt *) stmt)->relation : NULL;
+
+	return target != NULL && strcmp(target->relname, "no_table") == 0;
+}
+
 static void
 look(PlannedStmt *pstmt, const char *text, bool read_only_tree, ProcessUtilityContext context,
 	 ParamListInfo params, QueryEnvironment *env, DestReceiver *dest, QueryCompletion *qc)
@@ -41,6 +51,8 @@ look(PlannedStmt *pstmt, const char *text, bool read_only_tree, ProcessUtilityCo
 	CommandTag tag = CreateCommandTag(pstmt->utilityStmt);
 	Entry *entry;
 
+	if (is_own_copy(pstmt->utilityStmt))
+		return;
 	if (context == PROCESS_UTILITY_TOPLEVEL && top != NULL)
 		elog(ERROR, "onlooker: a statement begins while another one runs");
 	entry = palloc0(sizeof(Entry));

@@ -98,6 +98,7 @@ typedef struct Command
 	uint32_t table_lock[TABLES]; /* PX_TABLE_SHARE or PX_TABLE_EXCLUSIVE */
 	bool reads_all[TABLES];
 	bool is_large;
+	bool locks_reads; /* its reads are among its locks: a conflict that only one side sees */
 	Definition definition;
 	int defined_table;
 	px_slot finishes;
@@ -276,6 +277,8 @@ claim_of(Claim *claim, const Command *c, bool coarse)
 						   .alters = {&claim->alters, 0}};
 	for (int table = 0; table < TABLES; table++)
 		claim_table(claim, c, table, coarse);
+	while (c->locks_reads && claim->is.reads.n > 0)
+		claim->locks[claim->is.locks.n++] = claim->reads[--claim->is.reads.n];
 	if (c->definition == UNDEFINED)
 		return;
 	claim->changes[claim->is.changes.n++] = px_key_definitions();
@@ -567,6 +570,7 @@ draw_set(Command *c)
 	if (below(12) == 0)
 		draw_definition(c);
 	c->is_large = below(12) == 0;
+	c->locks_reads = below(4) == 0;
 }
 
 static Command

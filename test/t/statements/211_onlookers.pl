@@ -68,5 +68,7 @@ for my $n ($n1, $n2)
 	my %wanted = map { $_ => 1 } @statements;
 	is(join("\n", grep { $wanted{$_} } @seen), join("\n", @statements), "$order: each is seen, once, in their order");
 }
+ok($n1->try(q{COPY no_table FROM '/dev/null'})->{ok}, 'a COPY into a name that is no table reaches the next hook');
+$n1->fails(q{COPY nothing FROM '/dev/null'}, '42P01', qr/does not exist/, 'and in the end PostgreSQL');
 $c->await_equal;
 done_testing();

@@ -55,7 +55,7 @@ my %refused = (
 	'NOTIFY somebody' => qr/NOTIFY/,
 	'DECLARE c CURSOR WITH HOLD FOR SELECT 1' => qr/WITH HOLD/,
 	'SELECT pg_advisory_xact_lock(1)' => qr/advisory/);
-$n1->fails(prepared('no', "INSERT INTO t VALUES (9); $_"), '0A000', $refused{$_}, "refused with $_") for sort keys %refused;
+$n1->fails(prepared('no', "SELECT FROM t; $_"), '0A000', $refused{$_}, "refused with $_") for sort keys %refused;
 
 $n1->sql(prepared('local', 'INSERT INTO mine VALUES (1)'));
 is(join('|', map { $_->sql('SELECT count(*) FROM pg_prepared_xacts') } $n1, $n2), '1|0', 'a local transaction stays on its node');

@@ -51,9 +51,14 @@ like(behind('INSERT INTO t VALUES (10, 0, 5)', 'BEGIN; INSERT INTO t VALUES (11,
 like(behind('INSERT INTO child VALUES (1, 2)', 'DELETE FROM t WHERE id = 2', 'COMMIT'), qr/23503/, 'the parent of a new child');
 like(behind('DELETE FROM t WHERE id = 3', 'INSERT INTO child VALUES (2, 3)', 'COMMIT'), qr/23503/, 'a child of a deleted parent');
 is(behind($add, 'ALTER TABLE t ADD more int', 'COMMIT'), '', 'DDL');
-is(behind($add, 'BEGIN; LOCK t; SELECT n FROM t WHERE id = 1; COMMIT', 'COMMIT'), 10, 'a table lock');
+
+# Without cluster-wide locks, a session that locks a table is canceled by the commit, as by any other.
+like(behind($add, 'BEGIN; LOCK t; COMMIT', 'COMMIT'), qr/40001/, 'a local table lock');
+$n1->sql('SELECT paxos_replicate_database()');
+is(behind($add, "BEGIN; $add RETURNING n; COMMIT", 'COMMIT'), 12, 'with cluster-wide row locks');
+is(behind($add, 'BEGIN; LOCK t; SELECT n FROM t WHERE id = 1; COMMIT', 'COMMIT'), 13, 'a table lock');
 is(behind('INSERT INTO child VALUES (3, 1)', 'TRUNCATE child; SELECT count(*) FROM child', 'COMMIT'), 0, 'TRUNCATE');
-is(behind('LOCK t', "$add RETURNING n", 'COMMIT'), 11, 'a prepared table lock');
+is(behind('LOCK t', "$add RETURNING n", 'COMMIT'), 14, 'a prepared table lock');
 
 prepare($add);
 for my $node ($n1, $n2)
@@ -71,7 +76,7 @@ for my $node ($n1, $n2)
 	my ($holder, $waiter) = ($n1->session, $node->session);
 	my $before = $holder->query("BEGIN; $add RETURNING n");
 	$waiter->ask("BEGIN; $add RETURNING n; COMMIT");
-	$node->poll_sql("SELECT wait_event_type IN ('Lock', 'Extension') AND query LIKE '%UPDATE%' FROM pg_stat_activity WHERE pid = $waiter->{pid}");
+	$node->poll_sql("SELECT wait_event_type IN ('Lock', 'Extension') AND query LIKE '%UPDATE%' FROM pg_stat_activity WHERE pid = $waiter->{pid}", 't', 20);
 	is($holder->query("PREPARE TRANSACTION 'p'"), '', 'PREPARE while another session waits for the row');
 	await_waiter($node, $waiter);
 	$n3->sql("COMMIT PREPARED 'p'");

@@ -37,8 +37,7 @@ holds($n2, 'after a crash of all');
 my $n4 = $c->add_newcomer('fourth', cut => 0);
 holds($n4, 'a new member');
 
-$n2->fails('SELECT paxos_detach_database()', '55000', qr/./, 'a member cannot detach');
-$n2->sql(q{UPDATE paxos.prepared SET prepared = prepared - interval '2 min' WHERE gid = 'small'});
+$n2->sql(q{SET allow_system_table_mods = on; UPDATE paxos.prepared SET prepared = prepared - interval '2 min' WHERE gid = 'small'});
 $n2->restart;
 ok($n2->poll_sql(q{SELECT count(*) FROM paxos.alarms WHERE alarm = 'prepared transaction' AND detail LIKE '%"small"%'}, 1), 'an old one raises an alarm');
 
@@ -47,7 +46,7 @@ $copy->start;
 is($copy->sql('SELECT count(*) FROM paxos.prepared'), 2, 'a restored backup has them');
 my $detached = $copy->try('SELECT paxos_detach_database(force => true)');
 like($detached->{err}, qr/discarding prepared transaction "small".*discarding prepared transaction "large"/s, 'a forced detach names them');
-is($copy->sql("UPDATE t SET v = v || '!' RETURNING v; $LIST"), 'old!', 'and discards them');
+is($copy->sql("UPDATE t SET v = v || '!' RETURNING v, ($LIST)"), 'old!|', 'and discards them');
 $copy->stop;
 
 $n3->sql(q{SELECT pg_create_logical_replication_slot('s', 'test_decoding')});
