@@ -18,7 +18,7 @@ CREATE TABLE transfer (id text PRIMARY KEY);
 INSERT INTO account SELECT generate_series(1, 20), 1000;
 SQL
 my $dir = $banks[0]{dir};
-system('javac', '-d', $dir, dirname(__FILE__) . '/Transfers.java') == 0 or die "javac failed\n";
+system('javac', '-cp', $DRIVER, '-d', $dir, dirname(__FILE__) . '/Transfers.java') == 0 or die "javac failed\n";
 
 my $coordinator;
 END { kill 'KILL', $coordinator if $coordinator }
@@ -61,6 +61,7 @@ for my $mode (qw(undecided decided half))
 	{
 		$used[0]->start;
 		$banks[0]->await_followers;
+		$banks[0]->cut_logs(0, $banks[0]->alive);
 		$other[0] = $banks[0]->add_newcomer('fourth', cut => 0);
 	}
 	start_coordinator('recover', @other);

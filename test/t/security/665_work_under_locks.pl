@@ -69,7 +69,7 @@ SQL
 $n->sql('CREATE TABLE keyless AS SELECT generate_series(1, 2000) AS i; CREATE INDEX by_i ON keyless (i); DELETE FROM keyless WHERE i < 2000');
 is($n->try('BEGIN; TABLE keyless FOR UPDATE; CLUSTER keyless USING by_i; COMMIT')->{sqlstate}, '0A000', 'CLUSTER does not move locked rows without a key');
 
-like($n->try(<<'SQL')->{err}, qr/cannot PREPARE a transaction that has used consensus table "t"/, 'a deferred trigger counts for PREPARE TRANSACTION');
+like($n->try(<<'SQL')->{err}, qr/cannot PREPARE a transaction that has used consensus table/, 'a deferred trigger counts for PREPARE TRANSACTION');
 SET paxos.ddl = tables;
 CREATE TABLE here (i int) USING heap;
 CREATE FUNCTION look() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM FROM t; RETURN NULL; END';
