@@ -70,13 +70,15 @@ SELECT applied FROM paxos_kv_delete('a');
 SET paxos.statement_timeout = 0;
 SELECT applied FROM paxos_kv_delete('a');
 RESET paxos.statement_timeout;
--- a prepared transaction could not be made to let go
+-- a transaction that has only read can be prepared, too
 BEGIN;
 SELECT count(*) FROM t;
 PREPARE TRANSACTION 'p';
+COMMIT PREPARED 'p';
 BEGIN;
 LOCK TABLE t IN ACCESS SHARE MODE;
 PREPARE TRANSACTION 'p';
+ROLLBACK PREPARED 'p';
 BEGIN;
 SELECT count(*) > 0 FROM pg_class;
 PREPARE TRANSACTION 'p';

@@ -68,7 +68,7 @@ paxos_touched_require_order(const PaxosCommand *command)
 		case PAXOS_COMMAND_MISSED:
 		case PAXOS_COMMAND_PREPARE:
 		case PAXOS_COMMAND_FINISH: /* its handler calls this for the stored set */
-		case PAXOS_COMMAND_PART: /* kept until its set comes, which names its tables */
+		case PAXOS_COMMAND_PART:   /* kept until its set comes, which names its tables */
 			break;
 	}
 }

@@ -27,11 +27,11 @@ typedef struct px_tables
 /* What a set does when it commits, and what must stay as it is until then. */
 typedef struct px_claim
 {
-	px_keys changes; /* the keys that the window will note */
-	px_keys locks;   /* those by whose change it would lose */
-	px_keys reads;   /* the same for what it has only read */
-	px_tables uses;  /* it changes or locks these tables, or their rows */
-	px_tables scans; /* it has read these, at any isolation level */
+	px_keys changes;  /* the keys that the window will note */
+	px_keys locks;    /* those by whose change it would lose */
+	px_keys reads;    /* the same for what it has only read */
+	px_tables uses;   /* it changes or locks these tables, or their rows */
+	px_tables scans;  /* it has read these, at any isolation level */
 	px_tables alters; /* its DDL is about these */
 } px_claim;
 

@@ -31,9 +31,18 @@
 #include "tables/table.h"
 
 /* paxos.node has the cluster id, which is the key of digests (admin/cluster_key.c).  Subscriptions have passwords. */
-static const char *const protected_tables[] = {
-	"change",  "log_entry", "node",    "notification", "prepared", "replicated", "replicated_subscription",
-	"request", "set_part",  "setting", "verification", "window"};
+static const char *const protected_tables[] = {"change",
+											   "log_entry",
+											   "node",
+											   "notification",
+											   "prepared",
+											   "replicated",
+											   "replicated_subscription",
+											   "request",
+											   "set_part",
+											   "setting",
+											   "verification",
+											   "window"};
 
 static Oid protected_oids[2 * lengthof(protected_tables)];
 static int n_protected = 0;

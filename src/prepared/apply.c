@@ -90,8 +90,8 @@ paxos_prepared_reset(void)
 static void
 fail(PaxosCommandResult *result, int sqlstate, char *message, char *hint)
 {
-	*result =
-		(PaxosCommandResult){.failed = true, .sqlstate = sqlstate, .message = message, .hint = hint};
+	*result = (PaxosCommandResult){
+		.failed = true, .sqlstate = sqlstate, .message = message, .hint = hint};
 }
 
 static bool

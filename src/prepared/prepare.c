@@ -198,10 +198,11 @@ check_members(void)
 {
 	if (!OidIsValid(paxos_internal_relid(PAXOS_PREPARED_TABLE)) ||
 		!paxos_version_reached(PAXOS_VERSION_1_4))
-		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("cannot PREPARE a transaction that has used consensus tables"),
-						errdetail("That requires version 1.4 on all members."),
-						errhint("Upgrade them, and run ALTER EXTENSION paxos_ext UPDATE on each.")));
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot PREPARE a transaction that has used consensus tables"),
+				 errdetail("That requires version 1.4 on all members."),
+				 errhint("Upgrade them, and run ALTER EXTENSION paxos_ext UPDATE on each.")));
 	if (paxos_pins_members_checked())
 		return;
 	paxos_ddl_ask_for_own_table(PAXOS_PREPARED_TABLE);
@@ -260,7 +261,8 @@ prepare(char *gid, Locks locks)
 	as = describe(gid, &locks);
 	if (paxos_writeset_prepare(&as))
 		return;
-	result = paxos_prepared_send(&(PaxosCommand){.kind = PAXOS_COMMAND_PREPARE, .u.prepare.as = &as});
+	result =
+		paxos_prepared_send(&(PaxosCommand){.kind = PAXOS_COMMAND_PREPARE, .u.prepare.as = &as});
 	if (result.failed)
 		paxos_result_raise(&result);
 }

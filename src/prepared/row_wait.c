@@ -41,13 +41,13 @@ static const LOCKMODE queue_modes[] = {[LockTupleKeyShare] = AccessShareLock,
 									   [LockTupleNoKeyExclusive] = ExclusiveLock,
 									   [LockTupleExclusive] = AccessExclusiveLock};
 
-static const LockTupleMode member_modes[] = {
-	[MultiXactStatusForKeyShare] = LockTupleKeyShare,
-	[MultiXactStatusForShare] = LockTupleShare,
-	[MultiXactStatusForNoKeyUpdate] = LockTupleNoKeyExclusive,
-	[MultiXactStatusForUpdate] = LockTupleExclusive,
-	[MultiXactStatusNoKeyUpdate] = LockTupleNoKeyExclusive,
-	[MultiXactStatusUpdate] = LockTupleExclusive};
+static const LockTupleMode member_modes[] = {[MultiXactStatusForKeyShare] = LockTupleKeyShare,
+											 [MultiXactStatusForShare] = LockTupleShare,
+											 [MultiXactStatusForNoKeyUpdate] =
+												 LockTupleNoKeyExclusive,
+											 [MultiXactStatusForUpdate] = LockTupleExclusive,
+											 [MultiXactStatusNoKeyUpdate] = LockTupleNoKeyExclusive,
+											 [MultiXactStatusUpdate] = LockTupleExclusive};
 
 static LocalTransactionId waited_in = InvalidLocalTransactionId;
 
@@ -212,8 +212,8 @@ blocker_of_row(const PaxosRowRequest *request, int64 table_id, TupleTableSlot *r
 	int n = 0;
 	px_slot blocker;
 
-	keys[n++] = request->operation == XLTW_Lock ? px_key_kept(px_key_any(table_id))
-												: px_key_any(table_id);
+	keys[n++] =
+		request->operation == XLTW_Lock ? px_key_kept(px_key_any(table_id)) : px_key_any(table_id);
 	keys[n++] = request->mode == LockTupleKeyShare ? px_key_kept(key)
 				: request->mode == LockTupleShare  ? px_key_shared(key)
 												   : key;

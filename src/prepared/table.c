@@ -129,7 +129,8 @@ paxos_prepared_set_owner(PaxosPreparation *as, Oid role)
 {
 	const PaxosReplicatedRole *replicated;
 
-	as->owner = role == BOOTSTRAP_SUPERUSERID ? PAXOS_DDL_SUPERUSER : GetUserNameFromId(role, false);
+	as->owner =
+		role == BOOTSTRAP_SUPERUSERID ? PAXOS_DDL_SUPERUSER : GetUserNameFromId(role, false);
 	replicated = paxos_replicated_role(as->owner, NULL);
 	as->owner_id = replicated != NULL && !px_number_is_open(replicated->id) ? replicated->id : 0;
 }

@@ -245,13 +245,13 @@ paxos_pins_stop_prepare(const PaxosPinsOfSet *of)
 void
 paxos_pins_result(px_slot blocker, PaxosCommandResult *result)
 {
-	*result = (PaxosCommandResult){
-		.failed = true,
-		.sqlstate = ERRCODE_LOCK_NOT_AVAILABLE,
-		.message = pstrdup("canceling statement due to lock timeout"),
-		.detail = psprintf("The lock is held by prepared transaction \"%s\".",
-						   shared->at[px_pins_place(pins, blocker)].gid),
-		.current = psprintf(UINT64_FORMAT, blocker)};
+	*result =
+		(PaxosCommandResult){.failed = true,
+							 .sqlstate = ERRCODE_LOCK_NOT_AVAILABLE,
+							 .message = pstrdup("canceling statement due to lock timeout"),
+							 .detail = psprintf("The lock is held by prepared transaction \"%s\".",
+												shared->at[px_pins_place(pins, blocker)].gid),
+							 .current = psprintf(UINT64_FORMAT, blocker)};
 }
 
 px_slot

@@ -437,7 +437,8 @@ tuple_delete(Relation rel, ItemPointer tid, CommandId cid, Snapshot snapshot, Sn
 	paxos_row_priority_wait(RelationGetRelid(rel));
 	(void) lock_stored_row(rel, tid, OPERATION_DELETE, LockTupleExclusive, NULL, LockWaitBlock);
 	return finish_change(
-		BEHIND_PREPARED(delete_unless_prepared, tuple_delete)(rel, tid, cid, snapshot, crosscheck, wait, failure, changing_partition),
+		BEHIND_PREPARED(delete_unless_prepared, tuple_delete)(rel, tid, cid, snapshot, crosscheck,
+															  wait, failure, changing_partition),
 		mark, rel, tid, NULL);
 }
 
@@ -454,9 +455,10 @@ tuple_update(Relation rel, ItemPointer tid, TupleTableSlot *row, CommandId cid, 
 	(void) lock_stored_row(rel, tid, OPERATION_UPDATE, LockTupleNoKeyExclusive, row, LockWaitBlock);
 	paxos_fixed_rows_check(rel, &row, 1, &before);
 	paxos_row_prepare(rel);
-	return finish_change(
-		BEHIND_PREPARED(update_unless_prepared, tuple_update)(rel, tid, row, cid, snapshot, crosscheck, wait, failure, mode, indexes),
-		mark, rel, &before, row);
+	return finish_change(BEHIND_PREPARED(update_unless_prepared,
+										 tuple_update)(rel, tid, row, cid, snapshot, crosscheck,
+													   wait, failure, mode, indexes),
+						 mark, rel, &before, row);
 }
 
 /*
@@ -482,10 +484,10 @@ lock_versions(Relation rel, ItemPointer tid, Snapshot snapshot, TupleTableSlot *
 		return heap->tuple_lock(rel, tid, snapshot, row, cid, mode, policy, flags, failure);
 	for (;;)
 	{
-		result =
-			lock_stored_row(rel, tid, OPERATION_LOCK, mode, NULL, policy)
-				? BEHIND_PREPARED(lock_unless_prepared, tuple_lock)(rel, tid, snapshot, row, cid, mode, policy, of_version, failure)
-				: TM_WouldBlock;
+		result = lock_stored_row(rel, tid, OPERATION_LOCK, mode, NULL, policy)
+					 ? BEHIND_PREPARED(lock_unless_prepared, tuple_lock)(
+						   rel, tid, snapshot, row, cid, mode, policy, of_version, failure)
+					 : TM_WouldBlock;
 
 		/* All further versions are this transaction's.  The executor asks which command made the last. */
 		if (result == TM_SelfModified && traversed)

@@ -726,10 +726,16 @@ begin_settings(void)
 static bool
 is_replaced(const char *name)
 {
-	static const char *const names[] = {
-		"request",         "window",         "set_part",           "recorded",
-		"change",          "sequence_range", PAXOS_PROGRESS_TABLE, PAXOS_SUBSCRIPTIONS_TABLE,
-		PAXOS_STATES_TABLE, PAXOS_PREPARED_TABLE};
+	static const char *const names[] = {"request",
+										"window",
+										"set_part",
+										"recorded",
+										"change",
+										"sequence_range",
+										PAXOS_PROGRESS_TABLE,
+										PAXOS_SUBSCRIPTIONS_TABLE,
+										PAXOS_STATES_TABLE,
+										PAXOS_PREPARED_TABLE};
 
 	for (int i = 0; i < lengthof(names); i++)
 	{

@@ -285,8 +285,9 @@ static void
 keep_snapshot(void)
 {
 	static const char *const own[] = {
-		"replicated", "tables", "request",  "configuration", "window",
-		"set_part",   "object", "recorded", "change", PAXOS_LARGE_OBJECT_TABLE, PAXOS_PREPARED_TABLE};
+		"replicated",        "tables", "request",  "configuration", "window",
+		"set_part",          "object", "recorded", "change",        PAXOS_LARGE_OBJECT_TABLE,
+		PAXOS_PREPARED_TABLE};
 	List *locked = NIL;
 
 	paxos_read_as_it_is = true;

@@ -238,7 +238,8 @@ wait_for_prepared(const TableLock *lock)
 	px_usec waited_us = 0;
 	px_slot blocker;
 
-	while (lock->sequence_of == 0 && (blocker = paxos_pins_table_blocker(lock->id, lock->mode)) != 0)
+	while (lock->sequence_of == 0 &&
+		   (blocker = paxos_pins_table_blocker(lock->id, lock->mode)) != 0)
 	{
 		if (lock->nowait)
 			return false;

@@ -524,10 +524,11 @@ paxos_writeset_before_commit(void)
 static void
 refuse_to_prepare(void)
 {
-	ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					errmsg("cannot PREPARE a transaction that has used consensus tables and changed "
-						   "local objects"),
-					errhint("Use two transactions.")));
+	ereport(ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("cannot PREPARE a transaction that has used consensus tables and changed "
+					"local objects"),
+			 errhint("Use two transactions.")));
 }
 
 bool
@@ -537,8 +538,8 @@ paxos_writeset_prepare(PaxosPreparation *as)
 	paxos_beside_commit();
 	if (paxos_capture_local())
 		refuse_to_prepare();
-	if (!paxos_writeset_pending() && (paxos_extra_rows_need() == PAXOS_EXTRA_NEVER ||
-									  paxos_capture_for_notifications() == NULL))
+	if (!paxos_writeset_pending() &&
+		(paxos_extra_rows_need() == PAXOS_EXTRA_NEVER || paxos_capture_for_notifications() == NULL))
 		return false;
 	propose(paxos_capture_current(), false, as);
 	return true;

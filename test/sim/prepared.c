@@ -355,7 +355,8 @@ check_prepared(const Stored *s)
 		bool stands = c->definition == UNDEFINED || s->relied_on[i].defined == s->data.defined;
 
 		for (int table = 0; table < TABLES; table++)
-			stands &= table_stands(&s->relied_on[i].tables[table], &s->data.tables[table], c, table);
+			stands &=
+				table_stands(&s->relied_on[i].tables[table], &s->data.tables[table], c, table);
 		if (!stands)
 			fail("a prepared set can no longer be applied (§ 6.8)");
 	}
@@ -439,8 +440,8 @@ prepare(Node *n, px_slot slot)
 		return REFUSED;
 	}
 	for (int i = 0; i < s->n_prepared; i++)
-		seen[SEEN_BESIDE] +=
-			(says(&world.log[slot], 0) & says(&world.log[s->prepared[i]], 0) & PX_TABLE_CHANGED) != 0;
+		seen[SEEN_BESIDE] += (says(&world.log[slot], 0) & says(&world.log[s->prepared[i]], 0) &
+							  PX_TABLE_CHANGED) != 0;
 	s->prepared[s->n_prepared] = slot;
 	s->relied_on[s->n_prepared++] = s->data;
 	return DONE;
