@@ -32,6 +32,7 @@ TRUNCATE c;
 RESET session_replication_role;
 CREATE TABLE l (id int);
 PREPARE TRANSACTION 'p';
+ROLLBACK PREPARED 'p';
 \set ON_ERROR_ROLLBACK off
 BEGIN;
 UPDATE h SET v = v;

@@ -30,6 +30,7 @@ is($n3->sql('SELECT gid, owner, database FROM pg_prepared_xacts'), 'set|alice|po
 $n2->fails(prepared('set', 'INSERT INTO t VALUES (2)'), '42710', qr/already in use/, 'its name is taken');
 $n2->fails(prepared('set', 'INSERT INTO mine VALUES (2)'), '42710', qr/already in use/, 'for local transactions, too');
 $n2->fails("COMMIT PREPARED 'set'", '42501', qr/permission denied/, 'another role cannot finish it', user => 'bob');
+$n2->fails('GRANT pg_read_all_data TO bob; SET ROLE bob; TABLE paxos.prepared', '42501', qr/BYPASSRLS/, 'its rows are no way around row-level security');
 $n2->fails("BEGIN; COMMIT PREPARED 'set'", '25001', qr/inside a transaction block/, 'nor can a block');
 is($n2->sql("COMMIT PREPARED 'set'; SELECT v FROM t", user => 'alice'), 'a', 'its owner can, and sees the row');
 $n3->fails("ROLLBACK PREPARED 'set'", '42704', qr/does not exist/, 'it is finished once');
