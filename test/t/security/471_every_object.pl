@@ -68,7 +68,7 @@ decide guarded => keys %guarded;
 # These work, and show nothing of the secret.
 my %open = (
 	(map { $_ => '' } qw(
-	  paxos_barrier paxos_database_is_replicated paxos_health paxos_session_token paxos_snapshot_position find_unportable_definitions
+	  paxos_barrier paxos_database_is_replicated paxos_health paxos_session_token paxos_snapshot_position find_unportable_definitions prepared_xact
 	  activity_reports conversion_status lock_wait_status member_reports member_status more_node_stats node_alarms node_latencies node_stats node_status parallel_apply_status row_lock_manager session_waits snapshot_status)),
 	paxos_holds => ':token',
 	paxos_is_blocked => '1',
