@@ -333,17 +333,14 @@ void
 paxos_prepared_statement(PaxosUtility *u)
 {
 	const TransactionStmt *stmt = castNode(TransactionStmt, u->pstmt->utilityStmt);
+	bool can_be_ours =
+		!IsAbortedTransactionBlockState() && !RecoveryInProgress() && paxos_extension_here();
+	bool prepares = stmt->kind == TRANS_STMT_PREPARE;
 
-	if (IsAbortedTransactionBlockState() || RecoveryInProgress() || !paxos_extension_here())
-		paxos_utility_pass(u);
-	else if (stmt->kind != TRANS_STMT_PREPARE)
-	{
-		if (!paxos_prepared_finish(stmt->gid, stmt->kind == TRANS_STMT_COMMIT_PREPARED,
-								   u->context == PROCESS_UTILITY_TOPLEVEL))
-			paxos_utility_pass(u);
-	}
-	else if (IsTransactionBlock())
+	if (can_be_ours && prepares && IsTransactionBlock())
 		prepare_statement(u, stmt->gid);
-	else
+	else if (!can_be_ours || prepares ||
+			 !paxos_prepared_finish(stmt->gid, stmt->kind == TRANS_STMT_COMMIT_PREPARED,
+									u->context == PROCESS_UTILITY_TOPLEVEL))
 		paxos_utility_pass(u);
 }
