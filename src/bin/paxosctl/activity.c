@@ -120,7 +120,7 @@ command_activity(void)
 {
 	const PGresult *result;
 
-	open_cluster_database();
+	open_database_to_look();
 	if (query_value(server.conn, "SELECT to_regclass('paxos.stat_activity')", NO_PARAMETERS) ==
 		NULL)
 		fail(EXIT_ERROR, NULL, "\"paxosctl restart\" updates it.",

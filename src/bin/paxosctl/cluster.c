@@ -6,12 +6,15 @@
  * would: with its connection string, from its data directory, and as its operating system user.  That
  * works with any kind of authentication, and so also in a cluster that was set up by hand.  A user
  * who cannot do it gets paxos.cluster, which has enough for "status" but not for "doctor".
+ *
+ * The cluster of a further database is a copy of the root's, corrected by what each member says about that database.
  */
 #include <stdlib.h>
 
 #include "certificate.h"
 #include "cluster.h"
 #include "files.h"
+#include "further.h"
 #include "report.h"
 #include "server.h"
 
@@ -111,6 +114,13 @@ read_member(Member *member, const PGresult *rows, int i)
 		member->applied = field_number(rows, i, "applied");
 }
 
+static void
+count_vote(Cluster *c, const Member *member)
+{
+	c->voters_up += member->voter && can_vote(member);
+	c->voters_reliable += member->voter && why_no_vote(member) == NULL;
+}
+
 static const Cluster *
 load_cluster(bool ask_others)
 {
@@ -123,7 +133,7 @@ load_cluster(bool ask_others)
 			  NO_PARAMETERS);
 	PGresult *view = ask_others && server.data_directory == NULL ? read_cluster_view() : NULL;
 
-	cluster = (Cluster){0};
+	cluster = (Cluster){.database = server.database};
 	for (int i = 0; i < PQntuples(rows) && i < MAX_MEMBERS; i++)
 	{
 		Member *member = &cluster.members[cluster.n_members++];
@@ -151,8 +161,7 @@ load_cluster(bool ask_others)
 
 		cluster.superseded |= has_alarm(member, "superseded");
 		cluster.voters += member->voter;
-		cluster.voters_up += member->voter && can_vote(member);
-		cluster.voters_reliable += member->voter && why_no_vote(member) == NULL;
+		count_vote(&cluster, member);
 
 		/* A member knows its own role best. */
 		if (member->status != NULL && equal(field(member->status, 0, "role"), "leader"))
@@ -172,10 +181,84 @@ read_cluster(void)
 	return load_cluster(false);
 }
 
+/* Beyond the last row if the member has not reported that database. */
+static int
+row_of(const char *database, const Member *member)
+{
+	const PGresult *rows = cluster.databases;
+	int row = 0;
+
+	while (row < PQntuples(rows) &&
+		   !(equal(field(rows, row, "name"), database) &&
+			 equal(field(rows, row, "member"), member->name) &&
+			 equal(field(rows, row, "state"), "ready")))
+		row++;
+	return row;
+}
+
+static Cluster *
+further_cluster(const char *database)
+{
+	const PGresult *rows = cluster.databases;
+	Cluster *c = calloc(1, sizeof(Cluster));
+	const char *leader = NULL;
+
+	if (c == NULL)
+		fail_system("could not allocate memory");
+	c->database = database;
+	for (const Member *root = cluster.members; root < cluster.members + cluster.n_members; root++)
+	{
+		Member *m = &c->members[c->n_members++];
+		int row = row_of(database, root);
+		const char *state = field(rows, row, "membership");
+
+		*m = *root;
+		m->error = field(rows, row, "problem");
+		m->applied = field_number(rows, row, "applied");
+		if (member_is_up(root))
+			m->state = state != NULL ? state : "without the database";
+		if (equal(m->state, "member"))
+		{
+			m->voter = field_is_true(rows, row, "voter");
+			if (field_number(rows, row, "voters") > c->voters)
+				c->voters = (int) field_number(rows, row, "voters");
+			if (field(rows, row, "leader") != NULL)
+				leader = field(rows, row, "leader");
+		}
+		count_vote(c, m);
+	}
+	if (c->voters == 0)
+		c->voters = cluster.voters;
+	for (const Member *m = c->members; m < c->members + c->n_members; m++)
+	{
+		if (equal(m->name, leader) && member_is_up(m))
+			c->leader = m;
+	}
+	return c;
+}
+
 const Cluster *
 survey_cluster(void)
 {
-	return load_cluster(true);
+	PGresult *further;
+
+	(void) load_cluster(true);
+	further = further_databases(server.conn);
+	if (further == NULL)
+		return &cluster;
+	cluster.databases = query(
+		server.conn, "SELECT * FROM paxos.cluster_databases ORDER BY name, member", NO_PARAMETERS);
+	for (int i = PQntuples(further) - 1; i >= 0; i--)
+	{
+		Cluster *c = further_cluster(field(further, i, "name"));
+
+		/* Unless it has been dropped meanwhile. */
+		if (c->leader == NULL && PQntuples(further_database(server.conn, c->database)) == 0)
+			continue;
+		c->next = cluster.next;
+		cluster.next = c;
+	}
+	return &cluster;
 }
 
 const Member *
@@ -223,7 +306,7 @@ own_member(const Cluster *c)
 const char *
 member_state(const Member *member)
 {
-	const char *state = field(member->status, 0, "state");
+	const char *state = member->state != NULL ? member->state : field(member->status, 0, "state");
 
 	if (state == NULL)
 		return member->connected ? "reachable" : "unreachable";
@@ -303,6 +386,19 @@ bool
 has_quorum(const Cluster *c)
 {
 	return c->voters_up >= majority_of(c);
+}
+
+const Cluster *
+weakest_of(const Cluster *c)
+{
+	const Cluster *weakest = c;
+
+	for (; c != NULL && has_quorum(weakest); c = c->next)
+	{
+		if (!has_quorum(c) || failures_tolerated(c) < failures_tolerated(weakest))
+			weakest = c;
+	}
+	return weakest;
 }
 
 void

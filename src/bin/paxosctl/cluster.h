@@ -27,6 +27,7 @@ typedef struct Member
 	const char *error; /* why it is unreachable; NULL if that is not known */
 	long long applied; /* -1 if unknown */
 
+	const char *state; /* in a further database, if it is up in the root; otherwise NULL */
 	bool is_silent;  /* it has been asked for its state in vain */
 	PGconn *session; /* to the server at its address, even if that does not work as this member */
 
@@ -38,6 +39,7 @@ typedef struct Member
 
 typedef struct Cluster
 {
+	const char *database;
 	Member members[MAX_MEMBERS];
 	int n_members;
 	int voters;
@@ -46,6 +48,10 @@ typedef struct Cluster
 	bool superseded;      /* by a recovery from the loss of a majority */
 	const Member *leader; /* NULL if there is none */
 	long long chosen;     /* the highest log index that any member knows to be chosen */
+
+	/* Of a survey of a server that is replicated as a whole (further.c).  Otherwise NULL. */
+	const PGresult *databases;  /* paxos.cluster_databases */
+	const struct Cluster *next; /* that of the next further database */
 } Cluster;
 
 /* The first reads this server's view only.  The second also asks every other member. */
@@ -80,6 +86,10 @@ extern const char *missing_votes(const Cluster *cluster, const Member *except);
 extern int failures_tolerated(const Cluster *cluster);
 extern int majority_of(const Cluster *cluster);
 extern bool has_quorum(const Cluster *cluster);
+
+/* Of the cluster and its further databases, the one that tolerates the fewest failures. */
+extern const Cluster *weakest_of(const Cluster *cluster);
+
 extern void require_quorum(const Cluster *cluster);
 
 /* Exits unless this node is a member that paxosctl has set up, and has the authority's key. */

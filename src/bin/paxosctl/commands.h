@@ -20,6 +20,7 @@ extern void command_rejoin(void);
 extern void command_remove(void);
 extern void command_renew(void);
 extern void command_replace(void);
+extern void command_replicate(void);
 extern void command_restart(void);
 extern void command_run(void);
 extern void command_status(void);

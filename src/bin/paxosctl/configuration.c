@@ -9,6 +9,7 @@
  */
 #include <assert.h>
 #include <ctype.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "configuration.h"
@@ -22,7 +23,7 @@
 #define INCLUDE_LINE "include = '" SETTINGS_FILE "'"
 #define HBA_BEGIN "# BEGIN paxosctl\n"
 #define HBA_END "# END paxosctl\n"
-#define MAX_SETTINGS 12
+#define MAX_SETTINGS 16
 #define MAX_FILES 4
 
 /* A setting as the server would have it after a restart. */
@@ -163,6 +164,49 @@ want_database(const char *database)
 
 	want("paxos.database", database_setting(database));
 	return !equal(running, database) && !equal(running, database_setting(database));
+}
+
+/*
+ * With five members, the nodes have 13 connections for each database, and may use half of max_connections.  A database has
+ * four workers, and the rest is for PostgreSQL and for workers that come and go.
+ */
+const Minimum *
+minimums_for(int databases)
+{
+	static Minimum minimums[4];
+
+	minimums[0] = (Minimum){MAX_DATABASES, databases};
+	minimums[1] = (Minimum){"max_connections", 50 + 25 * databases};
+	minimums[2] = (Minimum){"max_worker_processes", 16 + 4 * databases, true};
+	return minimums;
+}
+
+int
+configured_databases(void)
+{
+	return (int) strtol(configured(MAX_DATABASES).value, NULL, 10);
+}
+
+/* A higher value stays, except that of --max-databases. */
+static bool
+want_room(int databases)
+{
+	bool restart = false;
+
+	for (const Minimum *m = minimums_for(databases); databases > 0 && m->name != NULL; m++)
+	{
+		const char *running = server_setting(m->name);
+		Configured now = configured(m->name);
+		const char *value = is_on_command_line(m->name) ? running : now.value;
+
+		if (m->has_fitting_default && now.file == NULL && !is_on_command_line(m->name))
+			continue;
+		if (strtol(value, NULL, 10) < m->value || equal(m->name, MAX_DATABASES))
+			value = format("%d", m->value);
+		want_if_different(m->name, value);
+		restart |= !equal(running, value);
+	}
+	return restart;
 }
 
 static bool
@@ -363,13 +407,13 @@ plan_settings_file(void)
 }
 
 const char *
-hba_lines_for_members(const char *database)
+hba_lines_for_members(const char *database, bool has_further)
 {
 	return format(HBA_BEGIN "hostssl %s " NODE_ROLE " all cert\n"
 							"hostssl %s +" INVITED_ROLE " all scram-sha-256\n"
 							"host all " NODE_ROLE ",+" INVITED_ROLE " all reject\n"
 							"local all " NODE_ROLE ",+" INVITED_ROLE " reject\n" HBA_END,
-				  quote_name(database), quote_name(database));
+				  has_further ? "all" : quote_name(database), quote_name(database));
 }
 
 /* Without comments, and with one space after each word. */
@@ -391,14 +435,15 @@ hba_rules(const char *text)
 }
 
 const char *
-hba_file_for_members(const char *path, const char *database)
+hba_file_for_members(const char *path, const char *database, bool has_further)
 {
 	const char *text = read_existing_file(path);
 	const char *begin = strstr(text, HBA_BEGIN);
 	const char *end = begin != NULL ? strstr(begin, HBA_END) : NULL;
-	const char *block = hba_lines_for_members(database);
+	const char *block = hba_lines_for_members(database, has_further);
 
-	if (starts_with(hba_rules(text), hba_rules(block)))
+	if (starts_with(hba_rules(text), hba_rules(block)) ||
+		starts_with(hba_rules(text), hba_rules(hba_lines_for_members(database, true))))
 		return text;
 	return end != NULL
 			   ? format("%.*s%s%s", (int) (begin - text), text, block, end + strlen(HBA_END))
@@ -406,13 +451,13 @@ hba_file_for_members(const char *path, const char *database)
 }
 
 static void
-plan_hba_file(const char *database)
+plan_hba_file(const char *database, bool has_further)
 {
 	static FileChange change;
 	const char *path = server_setting("hba_file");
 
 	plan_file(
-		&change, path, hba_file_for_members(path, database),
+		&change, path, hba_file_for_members(path, database, has_further),
 		format("add lines to %s that accept members by certificate and invited servers by token",
 			   path));
 }
@@ -438,17 +483,18 @@ check_configuration_files(void)
 }
 
 bool
-plan_configuration(Address address, const char *database)
+plan_configuration(Address address, const char *database, int databases)
 {
 	bool restart = false;
 
 	check_configuration_files();
 	restart |= want_library();
 	restart |= want_database(database);
+	restart |= want_room(databases);
 	restart |= want_witness();
 	restart |= want_listen_addresses(address.host);
 	want_tls();
 	plan_settings_file();
-	plan_hba_file(database);
+	plan_hba_file(database, databases > 0);
 	return restart;
 }

@@ -70,8 +70,8 @@ try_connect(const char *conninfo, const char **error)
 	return conn;
 }
 
-PGconn *
-connect_like_client(PGconn *conn)
+const char *
+conninfo_of(PGconn *conn)
 {
 	PQconninfoOption *given = PQconninfo(conn);
 	Buffer conninfo = {0};
@@ -82,9 +82,15 @@ connect_like_client(PGconn *conn)
 			append(&conninfo, "%s=%s ", o->keyword, quote_conninfo(o->val));
 	}
 	PQconninfoFree(given);
+	return contents(&conninfo);
+}
+
+PGconn *
+connect_like_client(PGconn *conn)
+{
 	unsetenv("PGDATESTYLE");
 	unsetenv("PGTZ");
-	conn = PQconnectdb(format("%soptions='" CLIENT_OPTIONS "'", contents(&conninfo)));
+	conn = PQconnectdb(format("%soptions='" CLIENT_OPTIONS "'", conninfo_of(conn)));
 	if (PQstatus(conn) == CONNECTION_OK)
 		return conn;
 	PQfinish(conn);

@@ -23,6 +23,9 @@ typedef struct Parameters
 /* Returns NULL, and sets *error, if the connection fails. */
 extern PGconn *try_connect(const char *conninfo, const char **error);
 
+/* A connection string that leads to the same place, and ends with a space. */
+extern const char *conninfo_of(PGconn *conn);
+
 /* A second connection to the same server, with the server's own settings and any search path.  NULL if it fails. */
 extern PGconn *connect_like_client(PGconn *conn);
 

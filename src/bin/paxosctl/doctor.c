@@ -119,7 +119,10 @@ check_links(const Cluster *cluster, const Member *member)
 static void
 check_settings(const Cluster *cluster, const Member *member)
 {
-	int needed = 4 * (3 * (cluster->n_members - 1) + 1); /* see docs/operations.md */
+	int databases = max_databases(member->conn);
+
+	/* See docs/operations.md. */
+	int needed = (databases > 0 ? 2 * (databases + 1) : 4) * (3 * (cluster->n_members - 1) + 1);
 	time_t before = time(NULL);
 	PGresult *row = try_query(member->conn,
 							  "SELECT current_setting('max_connections') AS max_connections, "
@@ -303,6 +306,21 @@ check_quorum(const Cluster *cluster)
 	}
 }
 
+/* Only if the root has one.  The members report the causes by their alarms. */
+static void
+check_further_quorums(const Cluster *cluster)
+{
+	for (const Cluster *c = cluster->next; c != NULL && has_quorum(cluster); c = c->next)
+	{
+		if (has_quorum(c) && c->voters == cluster->voters)
+			continue;
+		problem(NULL, "database", "has %d of %d voters up in database \"%s\"", c->voters_up,
+				cluster->voters, c->database);
+		suggest(CHECK, "to see that database on each member",
+				sql_on(own_member(cluster), "TABLE paxos.cluster_databases"));
+	}
+}
+
 static void
 check_own_files(const Cluster *cluster, const Member *self)
 {
@@ -350,7 +368,7 @@ command_doctor(void)
 	const Member *self;
 	int n_problems;
 
-	open_cluster_database();
+	open_database_to_look();
 	cluster = survey_cluster();
 	self = own_member(cluster);
 
@@ -367,6 +385,7 @@ command_doctor(void)
 			suggest(CHECK, "to watch it join", (ShellCommand){NULL, "paxosctl status --watch"});
 	}
 	check_quorum(cluster);
+	check_further_quorums(cluster);
 	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
 	{
 		bool expires = m->conninfo != NULL && check_certificates(m);
@@ -391,7 +410,7 @@ command_doctor(void)
 	if (!options.json && n_problems == 0)
 		printf("No problems found in %d member%s.\n", cluster->n_members,
 			   plural(cluster->n_members));
-	if (!has_quorum(cluster) || cluster->leader == NULL)
+	if (!has_quorum(weakest_of(cluster)) || cluster->leader == NULL)
 		finish(EXIT_NO_QUORUM);
 	finish(n_problems > 0 ? EXIT_DEGRADED : EXIT_OK);
 }

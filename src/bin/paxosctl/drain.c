@@ -2,7 +2,7 @@
  * drain.c
  *	  paxosctl drain and paxosctl undrain.
  *
- * Both concern all clusters of the server, unless --dbname selects one.
+ * Both concern all clusters of the server, unless --dbname selects one.  A root drains its further databases, too.
  *
  * A node is drained in order to be stopped, so "drain" checks the majority as "restart" does (rolling_restart.c): before,
  * and again when the others can see that this node is draining.
@@ -11,6 +11,7 @@
 
 #include "drain.h"
 #include "commands.h"
+#include "further.h"
 #include "options.h"
 #include "plan.h"
 #include "report.h"
@@ -31,8 +32,8 @@ static const char **databases;
 static bool was_draining = false; /* in any of them */
 static bool must_undo = false;
 
-void
-check_majority_stays(const Cluster *cluster, Purpose purpose)
+static void
+check_one_majority(const Cluster *cluster, Purpose purpose)
 {
 	const Member *self = own_member(cluster);
 	const char *missing = missing_votes(cluster, self);
@@ -46,8 +47,15 @@ check_majority_stays(const Cluster *cluster, Purpose purpose)
 			 format("Only %d of %d voters would be left.%s", left, cluster->voters, missing),
 			 missing[0] != '\0' ? "Bring the other members back first, or use --force."
 								: "Use --force, and accept the outage.",
-			 "the cluster of database \"%s\" would have no quorum %s", server.database,
+			 "the cluster of database \"%s\" would have no quorum %s", cluster->database,
 			 purpose == RESTART ? "during the restart" : "without this server");
+}
+
+void
+check_majority_stays(const Cluster *cluster, Purpose purpose)
+{
+	for (const Cluster *c = cluster; c != NULL; c = c->next)
+		check_one_majority(c, purpose);
 }
 
 static bool
@@ -172,7 +180,7 @@ plan_for_each_cluster(StepFunction step, const char *description)
 			fail(EXIT_ERROR, "Version 1.3 is the first that can.",
 				 "\"paxosctl restart\" works with older versions, too.",
 				 "the extension in database \"%s\" cannot drain a node", *database);
-		plan_add(step, *database, "%s of database \"%s\"", description, *database);
+		plan_add(step, *database, "%s of %s", description, all_databases_text());
 	}
 }
 

@@ -20,7 +20,7 @@ typedef enum Purpose
 	RESTART
 } Purpose;
 
-/* Exits if the cluster would lose its majority when this server stops, unless --force is given. */
+/* Exits if the cluster, or that of a further database, would lose its majority when this server stops, unless --force is given. */
 extern void check_majority_stays(const Cluster *cluster, Purpose purpose);
 
 /*

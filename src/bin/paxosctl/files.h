@@ -29,6 +29,10 @@
 #define INITIALIZING_FILE "paxosctl.initializing"
 #define DATABASE_FILE OWN_DIRECTORY "/database"
 
+/* Also of "run".  The first asks it to restart the server.  The second says that the databases of the initialization are to be converted. */
+#define RESTART_FILE OWN_DIRECTORY "/restart"
+#define CONVERT_FILE OWN_DIRECTORY "/convert"
+
 /* The text, or the buffer's data, is NULL if the file does not exist. */
 extern char *read_file(const char *path);
 extern Buffer read_bytes(const char *path);

@@ -503,6 +503,9 @@ suggest_for_alarm(const Cluster *cluster, const Member *member, int row)
 		suggest_for_stuck(cluster, member, field(member->alarms, row, "detail"));
 	else if (equal(alarm, "login failed"))
 		suggest_for_logins(cluster, member);
+	else if (equal(alarm, "database"))
+		suggest(CHECK, "to see the database's problem; \"paxosctl doctor --dbname\" shows more",
+				sql_on(member, "TABLE paxos.databases"));
 	else if (equal(alarm, "twin"))
 		suggest(FIX, "only if this server is the copy, and otherwise on the copy instead",
 				control(member, "stop"));

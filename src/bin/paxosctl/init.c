@@ -7,10 +7,13 @@
 #include "certificate.h"
 #include "cluster.h"
 #include "commands.h"
+#include "configuration.h"
 #include "files.h"
+#include "further.h"
 #include "options.h"
 #include "plan.h"
 #include "prepare.h"
+#include "replicate.h"
 #include "report.h"
 #include "roles.h"
 #include "server.h"
@@ -48,6 +51,24 @@ static void
 replicate_step(const void *argument)
 {
 	execute(server.conn, "SELECT %sreplicate_database()", function_prefix(server.conn));
+}
+
+static void
+replicate_server_step(const void *argument)
+{
+	(void) node_state();
+	replicate_server();
+}
+
+/* A database without a place would not be served. */
+static void
+check_databases_fit(void)
+{
+	int n = PQntuples(further_databases(server.conn));
+
+	if (options.max_databases > 0 && options.max_databases < n)
+		fail(EXIT_USAGE, NULL, "Drop some first, or give --max-databases a higher number.",
+			 "the cluster already has %d further databases", n);
 }
 
 /* The code point order does not change when the operating system is upgraded. */
@@ -90,6 +111,10 @@ command_init(void)
 	formed = is_in_cluster(open_for_preparation(p->database));
 	p->address = formed ? address_of_member()
 						: chosen_address((int) strtol(server_setting("port"), NULL, 10));
+	if (formed)
+		check_databases_fit();
+	if (options.replicate_server && options.max_databases == 0 && configured_databases() == 0)
+		p->min_databases = DEFAULT_MAX_DATABASES;
 	p->database_options = database_options();
 	p->schema = options.schema != NULL ? options.schema : "public";
 	p->new_authority = !formed && (read_file(INIT_FILE) == NULL || read_authority() == NULL);
@@ -100,7 +125,11 @@ command_init(void)
 	plan_preparation(p);
 	if (!formed)
 		plan_add(create_cluster_step, NULL, "form a cluster of this server");
-	if (options.replicate_database)
+	if (options.replicate_server)
+		plan_add(replicate_server_step, NULL,
+				 "replicate database \"%s\", and all databases that are created from now on",
+				 p->database);
+	else if (options.replicate_database)
 		plan_add(replicate_step, NULL, "replicate existing and new tables and other objects");
 	plan_run();
 	remove_file(INIT_FILE);
@@ -110,5 +139,7 @@ command_init(void)
 	result_add("name", quote_json(self->name));
 	note("This server is %smember \"%s\" of the cluster of database \"%s\".",
 		 formed ? "already " : "", self->name, p->database);
+	if (options.replicate_server)
+		note_local_databases();
 	note("To add a server, run \"paxosctl invite\" here.");
 }

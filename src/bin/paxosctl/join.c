@@ -15,6 +15,7 @@
 #include "commands.h"
 #include "config/config.h"
 #include "files.h"
+#include "further.h"
 #include "join.h"
 #include "local_tables.h"
 #include "options.h"
@@ -37,6 +38,11 @@
 	"|| coalesce(' ICU_RULES ' || quote_literal(j->>'daticurules'), '') "                       \
 	"WHEN 'b' THEN format('builtin BUILTIN_LOCALE %L', j->>'datlocale') ELSE 'libc' END "       \
 	"FROM pg_database d, to_jsonb(d) j WHERE datname = current_database()"
+
+#define USER_TABLE_QUERY \
+	"SELECT c.oid::regclass FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace " \
+	"WHERE relkind IN ('r', 'p', 'm') AND relpersistence <> 't' " \
+	"AND nspname NOT IN ('pg_catalog', 'information_schema', 'paxos') LIMIT 1"
 
 static Sponsor sponsor;
 static Preparation preparation;
@@ -74,6 +80,7 @@ match_cluster(Preparation *p)
 	p->schema_owner = field(extension, 0, "owner");
 	p->schema_is_private = field_is_true(extension, 0, "is_private");
 	p->extension_version = field(extension, 0, "extversion");
+	p->min_databases = max_databases(sponsor.conn);
 	p->database_options = query_value(sponsor.conn, DATABASE_OPTIONS_QUERY, NO_PARAMETERS);
 
 	if (query_value(
@@ -160,6 +167,28 @@ check_no_table_is_in_the_way(void)
 			 "this server has tables with the same names as those of the cluster");
 }
 
+/* The node takes over an empty database of such a name, and leaves any other alone. */
+static void
+check_no_database_is_in_the_way(void)
+{
+	PGresult *further = further_databases(sponsor.conn);
+
+	for (int i = 0; i < PQntuples(further); i++)
+	{
+		const char *name = field(further, i, "name");
+		const char *error;
+		PGconn *conn = try_connect(
+			format("%sdbname=%s", conninfo_of(server.conn), quote_conninfo(name)), &error);
+		const char *table = conn != NULL ? query_value(conn, USER_TABLE_QUERY, NO_PARAMETERS) : NULL;
+
+		PQfinish(conn);
+		if (table != NULL)
+			fail(EXIT_ERROR, format("It has the table %s.", table),
+				 "Drop or rename it on this server, which then gets the cluster's.",
+				 "this server has its own database \"%s\", and so has the cluster", name);
+	}
+}
+
 /* Has an earlier run got as far as adding this server? */
 static bool
 is_added(const char *state)
@@ -225,6 +254,7 @@ remove_replaced_if(const char *condition)
 	result = change_members("remove_member($1::text, false)", PARAMETERS(name));
 	if (!succeeded(result))
 		fail_query(sponsor.conn, result, NULL);
+	await_further_removal(sponsor.conn, name);
 }
 
 static void
@@ -305,6 +335,8 @@ plan_join(const char *state)
 		check_rights_of_namesakes(&sponsor);
 	if (!is_in_cluster(state) && !options.witness && equal(server.database, p->database))
 		check_no_table_is_in_the_way();
+	if (!is_in_cluster(state))
+		check_no_database_is_in_the_way();
 	if (!added && options.name != NULL &&
 		name_is_taken(options.name, field_is_true(replaced, 0, "connected") ? 0 : sponsor.replaces))
 		fail(EXIT_ERROR, NULL, "Choose another one with --name.",

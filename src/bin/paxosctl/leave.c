@@ -8,6 +8,7 @@
 #include "cluster.h"
 #include "commands.h"
 #include "drain.h"
+#include "further.h"
 #include "open.h"
 #include "options.h"
 #include "plan.h"
@@ -20,10 +21,15 @@
 #define CATCH_UP_SECONDS 3
 
 static long long
-applied_by(const Member *member)
+applied_by(const Cluster *cluster, const Member *member)
 {
 	PGresult *row =
-		member->conn != NULL
+		!equal(cluster->database, server.database)
+			? try_query(server.conn,
+						"SELECT applied FROM paxos.cluster_databases "
+						"WHERE name = $1 AND member = $2 AND state = 'ready'",
+						PARAMETERS(cluster->database, member->name))
+		: member->conn != NULL
 			? try_query(member->conn, "SELECT applied FROM paxos.status", NO_PARAMETERS)
 			: try_query(server.conn, "SELECT applied FROM paxos.cluster WHERE node_id = $1",
 						PARAMETERS(format("%d", member->id)));
@@ -42,7 +48,7 @@ has_copy(const Cluster *cluster, const Member *self)
 		for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
 		{
 			if (!m->self && m->voter && !m->witness && member_is_up(m) &&
-				(options.force || (!has_alarm(m, "divergence") && applied_by(m) >= self->applied)))
+				(options.force || (!has_alarm(m, "divergence") && applied_by(cluster, m) >= self->applied)))
 				return true;
 		}
 		pause_briefly();
@@ -52,21 +58,38 @@ has_copy(const Cluster *cluster, const Member *self)
 
 /* NULL if the cluster would go on without this member, and has its data.  With --force, NULL if the removal is possible. */
 static const char *
-why_not_removable(const Cluster *cluster, const Member *self)
+why_not_removable_from(const Cluster *cluster, const Member *self)
 {
 	Cluster rest = without_member(cluster, self);
 	const char *missing = missing_votes(cluster, self);
 
 	if (!options.force)
 		rest.voters_up = rest.voters_reliable;
-	if (!member_is_up(self))
-		return format("It is %s.", member_state(self));
 	if (!has_copy(cluster, self))
 		return format("No other voter has all of its data.%s", missing);
 	if (!has_quorum(cluster) || !has_quorum(&rest))
 		return format("Only %d of the other %d voters would be left.%s", rest.voters_up,
 					  rest.voters, missing);
 	return NULL;
+}
+
+/* The same for all databases.  With --force, the root decides. */
+static const char *
+why_not_removable(const Cluster *cluster, const Member *self)
+{
+	const char *why = member_is_up(self) ? why_not_removable_from(cluster, self)
+										 : format("It is %s.", member_state(self));
+
+	for (const Cluster *c = cluster->next; c != NULL && why == NULL && !options.force; c = c->next)
+	{
+		const Member *there = own_member(c);
+
+		why = equal(member_state(there), "quarantined") ? "It is quarantined."
+														: why_not_removable_from(c, there);
+		if (why != NULL)
+			why = format("In database \"%s\": %s", c->database, why);
+	}
+	return why;
 }
 
 static _Noreturn void
@@ -117,6 +140,17 @@ leave_step(const void *argument)
 	execute(server.conn, "SELECT %sleave_cluster(force => true)", function_prefix(server.conn));
 }
 
+/* The root has removed this node.  A database that has not followed yet may need its vote for that. */
+static void
+check_further_have_removed(const Cluster *cluster)
+{
+	for (const Cluster *c = cluster->next; c != NULL; c = c->next)
+	{
+		if (equal(field(further_database(server.conn, c->database), 0, "membership"), "member"))
+			fail_not_removable(format("It is still a member in database \"%s\".", c->database));
+	}
+}
+
 static void
 plan_leave(const char *state)
 {
@@ -134,10 +168,12 @@ plan_leave(const char *state)
 		plan_add(drain_step, NULL, "drain the node, and give open transactions %ld seconds",
 				 options.drain_timeout);
 		plan_add(remove_step, self->name, "remove member \"%s\" from the cluster", self->name);
+		plan_further_removal(cluster, self->name);
 	}
-	plan_add(leave_step, NULL,
-			 "drop the consensus tables and the cluster's state in database \"%s\"",
-			 server.database);
+	else if (!options.force)
+		check_further_have_removed(cluster);
+	plan_add(leave_step, NULL, "drop the consensus tables and the cluster's state in %s",
+			 all_databases_text());
 }
 
 void
@@ -169,6 +205,28 @@ rejoin_step(const void *argument)
 				  "\"paxosctl recover\"."
 				: "Run \"paxosctl leave --force\" here.  Then get a token with \"paxosctl "
 				  "replace\" or \"paxosctl invite\" on a member, and run \"paxosctl join\".");
+}
+
+static void
+rejoin_further_step(const void *database)
+{
+	execute_further(server.conn, database, "CALL paxos.rejoin()");
+}
+
+/* The root works, but these can be quarantined on their own. */
+static void
+plan_further_rejoins(void)
+{
+	PGresult *further = further_databases(server.conn);
+
+	for (int i = 0; i < PQntuples(further); i++)
+	{
+		const char *name = field(further, i, "name");
+
+		if (equal(field(further_database(server.conn, name), 0, "membership"), "fenced"))
+			plan_add(rejoin_further_step, name,
+					 "drop the consensus tables of database \"%s\", and join it again", name);
+	}
 }
 
 /* A node's own row in paxos.members does not show that it is joining, so the others are asked. */
@@ -212,8 +270,10 @@ command_rejoin(void)
 			 "another server runs at this member's address");
 	if (equal(state, "fenced") || equal(state, "removed"))
 		plan_add(rejoin_step, NULL,
-				 "drop the consensus tables of database \"%s\", and join again as a new node",
-				 server.database);
+				 "drop the consensus tables of %s, and join again as a new node",
+				 all_databases_text());
+	else
+		plan_further_rejoins();
 	plan_add(wait_step, NULL, "wait until this node has the cluster's data");
 	plan_run();
 

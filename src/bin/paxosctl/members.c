@@ -6,6 +6,7 @@
  */
 #include "cluster.h"
 #include "commands.h"
+#include "further.h"
 #include "options.h"
 #include "plan.h"
 #include "report.h"
@@ -28,6 +29,32 @@ remove_step(const void *argument)
 		  PARAMETERS(member->name, json_bool(options.force)));
 }
 
+static void
+check_further_majorities(const Cluster *cluster, const Member *member)
+{
+	for (const Cluster *c = cluster->next; c != NULL && !options.force; c = c->next)
+	{
+		Cluster after = without_member(c, member_with_id(c, member->id));
+
+		if (!has_quorum(c) || !has_quorum(&after))
+			fail(EXIT_ERROR, trimmed(missing_votes(c, member_with_id(c, member->id))),
+				 "Wait until \"paxosctl status\" shows no problem in it, or use --force.",
+				 "database \"%s\" would have no quorum without member \"%s\"", c->database,
+				 member->name);
+	}
+}
+
+/* An earlier run has removed it from the root, and has not seen the end. */
+static bool
+is_half_removed(const Cluster *cluster, const char *name)
+{
+	return query_value(server.conn,
+					   "SELECT 1 FROM paxos.members WHERE $1 IN (name, node_id::text)",
+					   PARAMETERS(name)) == NULL &&
+		   has_quorum(cluster) &&
+		   further_without(server.conn, LACKS_MEMBER, PARAMETERS(name)) != NULL;
+}
+
 void
 command_remove(void)
 {
@@ -37,6 +64,13 @@ command_remove(void)
 
 	open_cluster_database();
 	cluster = survey_cluster();
+	if (is_half_removed(cluster, options.argument))
+	{
+		plan_further_removal(cluster, options.argument);
+		plan_run();
+		result_add("removed", quote_json(options.argument));
+		return;
+	}
 	member = find_member(cluster, options.argument);
 	require_quorum(cluster);
 
@@ -50,9 +84,11 @@ command_remove(void)
 					after.voters),
 			 "Start or remove the members that are down first, or use --force.",
 			 "the cluster would have no quorum without member \"%s\"", member->name);
+	check_further_majorities(cluster, member);
 
 	plan_add(remove_step, member, "remove member \"%s\", leaving %d voter%s, of which %d may fail",
 			 member->name, after.voters, plural(after.voters), failures_tolerated(&after));
+	plan_further_removal(cluster, member->name);
 	plan_run();
 	result_add("removed", quote_json(member->name));
 	note("Member \"%s\" has been removed.", member->name);

@@ -11,6 +11,7 @@
 #include "commands.h"
 #include "options.h"
 #include "report.h"
+#include "server.h"
 #include "token.h"
 
 #define MINUTE 60L
@@ -34,7 +35,7 @@ typedef struct Command
 
 static const Command commands[] = {
 	{"init", command_init, NULL, "make this server a cluster of one node",
-	 "  paxosctl init --dbname app --address db1.example.org --restart\n"
+	 "  paxosctl init --dbname app --address db1.example.org --replicate-server --restart\n"
 	 "  paxosctl init -D /srv/pgdata --dbname app --replicate-database --dry-run\n"},
 	{"invite", command_invite, NULL, "print a token with which one server can join",
 	 "  paxosctl invite --expires 10min\n"
@@ -42,6 +43,8 @@ static const Command commands[] = {
 	{"join", command_join, "[TOKEN]", "add this server to a cluster",
 	 "  paxosctl join --address db2.example.org --restart     # asks for the token\n"
 	 "  paxosctl join --token-file /run/secrets/token --restart\n"},
+	{"replicate", command_replicate, "DATABASE", "replicate a database that only this server has",
+	 "  paxosctl replicate wiki       # after \"paxosctl init --replicate-server\"\n"},
 	{"status", command_status, NULL, "show all members of the cluster",
 	 "  paxosctl status --watch\n"
 	 "  paxosctl status --json\n"},
@@ -88,7 +91,7 @@ static const Command commands[] = {
 	 "  paxosctl probe                # readiness: this node can write\n"},
 };
 
-/* One of text, flag and duration is set. */
+/* One of text, flag, duration and count is set. */
 typedef struct Option
 {
 	const char *name;
@@ -98,6 +101,7 @@ typedef struct Option
 	const char **text;
 	bool *flag;
 	long *duration;
+	int *count;
 	char letter;
 } Option;
 
@@ -119,13 +123,17 @@ static const Option option_table[] = {
 	 .flag = &options.replace_tls},
 	{"replicate-database", NULL, "init", "replicate all new tables and other objects",
 	 .flag = &options.replicate_database},
+	{"replicate-server", NULL, "init", "the same, and replicate all new databases",
+	 .flag = &options.replicate_server},
+	{"max-databases", "NUMBER", "init", "make room for so many further databases (default: 8)",
+	 .count = &options.max_databases},
 	{"schema", "SCHEMA", "init", "the schema for the functions (default: public)",
 	 .text = &options.schema},
 	{"token-file", "FILE", "join", "read the token from this file", .text = &options.token_file},
 	{"value-file", "FILE", "config", "read the value from this file", .text = &options.value_file},
 	{"witness", NULL, "join", "vote, but store no tables", .flag = &options.witness},
 	{"no-roles", NULL, "join", "do not copy the cluster's roles", .flag = &options.no_roles},
-	{"timeout", "DURATION", "join restart rejoin recover",
+	{"timeout", "DURATION", "join restart remove leave rejoin recover",
 	 "how long to wait without progress (default: 5min)", .duration = &options.timeout},
 	{"drain-timeout", "DURATION", "drain restart leave",
 	 "how long to wait for transactions (default: 30s)", .duration = &options.drain_timeout},
@@ -138,15 +146,15 @@ static const Option option_table[] = {
 	{"expires", "DURATION", "invite replace", "the token's lifetime (default: 1h)",
 	 .duration = &options.expires},
 	{"no-vote", NULL, "invite", "invite a non-voting member", .flag = &options.no_vote},
-	{"force", NULL, "remove restart drain leave", "even if a majority of the other voters is down",
-	 .flag = &options.force},
+	{"force", NULL, "remove restart drain leave replicate",
+	 "even if voters are down, or sessions are in the way", .flag = &options.force},
 	{"copied", NULL, "open", "accept a copy that is not a fresh base backup",
 	 .flag = &options.copied},
 	{"init-command", "PROGRAM", "run", "initializes an empty volume (default: initdb)",
 	 .text = &options.init_command},
 	{"watch", NULL, "status", "repeat every two seconds", .flag = &options.watch, .letter = 'w'},
 	{"dry-run", NULL,
-	 "init invite join config restart drain undrain replace remove leave rejoin recover open transfer renew",
+	 "init invite join replicate config restart drain undrain replace remove leave rejoin recover open transfer renew",
 	 "show the changes, but do not make them", .flag = &options.dry_run, .letter = 'n'},
 	{"pgdata", "DIRECTORY", NULL, "the server's data directory", .text = &options.pgdata,
 	 .letter = 'D'},
@@ -238,6 +246,17 @@ parse_duration(const Command *command, const Option *option, const char *text)
 	}
 	usage_error(command, format("--%s needs a duration such as 30s, 10min, 2h or 90d, up to 7300d",
 								option->name));
+}
+
+static int
+parse_count(const Command *command, const Option *option, const char *text)
+{
+	long n = is_number(text) ? strtol(text, NULL, 10) : 0;
+
+	if (n < 1 || n > MOST_DATABASES)
+		usage_error(command,
+					format("--%s needs a number from 1 to %d", option->name, MOST_DATABASES));
+	return (int) n;
 }
 
 /* Stores the values of the options, and marks those that were given. */
@@ -367,6 +386,8 @@ parse_command_line(int argc, char **argv)
 			usage_error(command, format("\"%s\" has no option --%s", command->name, o->name));
 		if (given[i] != NULL && o->duration != NULL)
 			*o->duration = parse_duration(command, o, given[i]);
+		if (given[i] != NULL && o->count != NULL)
+			*o->count = parse_count(command, o, given[i]);
 	}
 	if (command->function == command_run)
 		options.server_arguments = argv + optind - (options.argument != NULL);
@@ -375,8 +396,7 @@ parse_command_line(int argc, char **argv)
 	else if (optind < argc || (options.argument != NULL && command->argument == NULL))
 		usage_error(command, "too many arguments");
 	if (options.argument == NULL && command->argument != NULL && command->argument[0] != '[')
-		usage_error(command, command->function == command_open ? "no directory specified"
-															   : "no member specified");
+		usage_error(command, format("no %s specified", lower_case(command->argument)));
 	if (options.restart_command != NULL)
 		options.restart = true;
 	return command->function;

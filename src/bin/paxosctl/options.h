@@ -29,6 +29,7 @@ typedef struct Options
 	const char *restart_command;
 	const char *token_file;
 	const char *value_file;
+	int max_databases; /* 0 if it was not given */
 	long drain_timeout;
 	long expires;
 	long timeout;
@@ -44,6 +45,7 @@ typedef struct Options
 	bool no_vote;
 	bool replace_tls;
 	bool replicate_database;
+	bool replicate_server;
 	bool restart;
 	bool watch;
 	bool witness;

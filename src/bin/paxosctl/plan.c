@@ -12,7 +12,7 @@
 #include "plan.h"
 #include "report.h"
 
-#define MAX_STEPS 64
+#define MAX_STEPS 80
 
 typedef struct Step
 {

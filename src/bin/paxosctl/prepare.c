@@ -47,20 +47,19 @@ static void
 check_no_other_cluster(const char *database)
 {
 	const char *connected = server.database;
-	PGresult *others = query(server.conn,
-							 "SELECT DISTINCT datname FROM pg_stat_activity WHERE datname <> $1 "
-							 "AND backend_type IN ('paxos proposer', 'paxos learner')",
-							 PARAMETERS(database));
+	PGresult *others = databases_with_workers();
 
 	for (int i = 0; i < PQntuples(others); i++)
 	{
+		if (equal(field(others, i, "datname"), database))
+			continue;
 		use_database(field(others, i, "datname"));
 		if (is_in_cluster(node_state()))
 			fail(EXIT_ERROR, "paxosctl sets up one cluster on a server.",
-				 "Set up further clusters by hand, as the manual describes.",
+				 "To replicate further databases, give --dbname that one, with --replicate-server.",
 				 "database \"%s\" of this server is already in a cluster", server.database);
 	}
-	if (PQntuples(others) > 0)
+	if (!equal(server.database, connected))
 		use_database(connected);
 }
 
@@ -148,8 +147,7 @@ open_for_recovery(void)
 	open_server(database != NULL ? database : "postgres");
 	wait_for_end_of_replay();
 	check_server();
-	if (database == NULL)
-		database = only_cluster_database();
+	database = database != NULL ? instead_of_further(database) : only_cluster_database();
 	if (database == NULL)
 		fail(EXIT_USAGE, "This server has not loaded paxos_ext.",
 			 "Name the cluster's database with --dbname.", "no database specified");
@@ -303,6 +301,16 @@ roles_are_ready(const char *database)
 						 PARAMETERS(database));
 }
 
+static int
+databases_wanted(const Preparation *p)
+{
+	int wanted = options.max_databases > 0 ? options.max_databases : configured_databases();
+
+	if (max_databases(server.conn) > wanted && options.max_databases == 0)
+		wanted = max_databases(server.conn);
+	return wanted > p->min_databases ? wanted : p->min_databases;
+}
+
 void
 plan_preparation(const Preparation *p)
 {
@@ -321,7 +329,7 @@ plan_preparation(const Preparation *p)
 				 p->database_options);
 	if (p->closes)
 		plan_closing(p->database);
-	if (!is_container() && plan_configuration(p->address, p->database))
+	if (!is_container() && plan_configuration(p->address, p->database, databases_wanted(p)))
 	{
 		check_library_loads();
 		plan_restart();

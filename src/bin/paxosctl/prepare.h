@@ -16,6 +16,7 @@ typedef struct Preparation
 	const char *schema_owner;      /* in the cluster; NULL for the first member */
 	bool schema_is_private;        /* PUBLIC has no USAGE on it in the cluster */
 	const char *extension_version; /* NULL for the default */
+	int min_databases;             /* further ones that it needs room for */
 	bool closes;                   /* it is going to get the data of a replicated database */
 	bool new_authority;            /* an earlier step of the plan replaces the authority */
 } Preparation;

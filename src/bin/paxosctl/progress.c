@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "further.h"
 #include "options.h"
 #include "plan.h"
 #include "progress.h"
@@ -88,9 +89,36 @@ is_caught_up(const PGresult *row, bool voter)
 				  : field_number(row, 0, "lag_slots") <= SMALL_LAG);
 }
 
-void
-wait_until_caught_up(bool voter)
+/* Of that further database, or of the connection's if it is NULL.  *problem is what keeps the node from joining. */
+static PGresult *
+read_progress(const char *database, const char **problem, bool *is_dropped)
 {
+	PGresult *row;
+
+	*is_dropped = false;
+	if (database == NULL)
+	{
+		row = query(server.conn, PROGRESS_QUERY, NO_PARAMETERS);
+		*problem = field(row, 0, "error");
+		return row;
+	}
+	row = query_further(server.conn, database, PROGRESS_QUERY, NO_PARAMETERS);
+	*problem = field(row, 0, "error");
+	if (!equal(field(row, 0, "state"), "member"))
+	{
+		PGresult *in_root = further_database(server.conn, database);
+
+		*is_dropped = PQntuples(in_root) == 0;
+		if (*problem == NULL && !is_loading(row))
+			*problem = field(in_root, 0, "problem");
+	}
+	return row;
+}
+
+static void
+wait_for_database(const char *database, bool voter)
+{
+	const char *where = database != NULL ? format(" in database \"%s\"", one_line(database)) : "";
 	bool terminal = isatty(STDERR_FILENO);
 	double deadline = seconds_now() + (double) options.timeout;
 	long long furthest = 0;
@@ -100,11 +128,12 @@ wait_until_caught_up(bool voter)
 
 	for (;;)
 	{
-		PGresult *row = query(server.conn, PROGRESS_QUERY, NO_PARAMETERS);
+		const char *error;
+		bool is_dropped;
+		PGresult *row = read_progress(database, &error, &is_dropped);
 		const char *state = field(row, 0, "state");
-		const char *error = field(row, 0, "error");
 		long long position = field_number(row, 0, "bytes") + field_number(row, 0, "applied");
-		bool done = is_caught_up(row, voter);
+		bool done = is_dropped || is_caught_up(row, voter);
 		bool overdue;
 
 		if (error != NULL && !equal(error, last_error))
@@ -118,7 +147,7 @@ wait_until_caught_up(bool voter)
 		if (terminal)
 			draw_bar(row, done);
 		else if (!done && last_error == NULL && phase(row) != last_phase)
-			note("%s", last_phase = phase(row));
+			note("%s%s", last_phase = phase(row), where);
 		if (position > furthest || (was_loading && equal(field(row, 0, "snapshot"), "loaded")))
 		{
 			deadline = seconds_now() + (double) options.timeout;
@@ -132,16 +161,27 @@ wait_until_caught_up(bool voter)
 		if (done)
 			break;
 		if (equal(state, "fenced") || equal(state, "removed"))
-			fail(EXIT_ERROR, field(row, 0, "why"), "Run \"paxosctl doctor\".", "this node was %s",
-				 equal(state, "fenced") ? "quarantined" : "removed");
+			fail(EXIT_ERROR, field(row, 0, "why"), "Run \"paxosctl doctor\".", "this node was %s%s",
+				 equal(state, "fenced") ? "quarantined" : "removed", where);
 		if (overdue)
 			fail(
 				EXIT_ERROR, last_error,
 				"The node keeps trying.  Run \"paxosctl doctor\", fix the cause, and repeat this command.",
-				"this node has made no progress for %ld seconds", options.timeout);
+				"this node has made no progress%s for %ld seconds", where, options.timeout);
 		PQclear(row);
 		pause_briefly();
 	}
+}
+
+void
+wait_until_caught_up(bool voter)
+{
+	PGresult *further;
+
+	wait_for_database(NULL, voter);
 	if (!equal(server_setting("paxos.witness"), "on"))
 		execute(server.conn, "SELECT %sbarrier()", function_prefix(server.conn));
+	further = further_databases(server.conn);
+	for (int i = 0; i < PQntuples(further); i++)
+		wait_for_database(field(further, i, "name"), voter);
 }

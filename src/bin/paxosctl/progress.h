@@ -7,7 +7,7 @@
 
 #include <stdbool.h>
 
-/* Shows the progress until this node has the data, and its vote if it is to get one. */
+/* Shows the progress until this node has the data, and its vote if it is to get one, in all of its databases. */
 extern void wait_until_caught_up(bool voter);
 
 #endif /* PAXOSCTL_PROGRESS_H */

@@ -9,10 +9,12 @@
  * a trial of a backup must not stop the cluster that it was taken from.
  */
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "certificate.h"
 #include "cluster.h"
 #include "commands.h"
+#include "configuration.h"
 #include "open.h"
 #include "options.h"
 #include "plan.h"
@@ -21,6 +23,9 @@
 #include "report.h"
 #include "restart.h"
 #include "server.h"
+
+/* The library keeps it in the data directory of a server that has further databases. */
+#define PLACES_FILE "paxos_places"
 
 static Preparation preparation;
 
@@ -132,6 +137,21 @@ verify_step(const void *argument)
 	reload_and_verify(preparation.address);
 }
 
+/* Without its configuration, a backup shows only that it has had further databases.  Any of its databases can be one. */
+static int
+databases_of_backup(void)
+{
+	long long n;
+
+	if (configured_databases() > 0 || access(PLACES_FILE, F_OK) != 0)
+		return 0;
+	n = field_number(query(server.conn, "SELECT count(*) - 3 AS n FROM pg_database", NO_PARAMETERS),
+					 0, "n");
+	return n > MOST_DATABASES ? MOST_DATABASES
+		   : n > DEFAULT_MAX_DATABASES ? (int) n
+									   : DEFAULT_MAX_DATABASES;
+}
+
 /* 'self' is NULL if the server cannot say who it is yet. */
 static void
 plan_server(const Member *self)
@@ -154,6 +174,7 @@ plan_server(const Member *self)
 		return;
 	}
 	p->address = chosen_address((int) strtol(server_setting("port"), NULL, 10));
+	p->min_databases = databases_of_backup();
 	plan_preparation(p);
 }
 

@@ -13,6 +13,7 @@
 #include "commands.h"
 #include "configuration.h"
 #include "drain.h"
+#include "further.h"
 #include "interrupt.h"
 #include "options.h"
 #include "plan.h"
@@ -58,6 +59,13 @@ drain_step(const void *database)
 	}
 }
 
+static _Noreturn void
+fail_not_reached(const Member *member)
+{
+	fail(EXIT_ERROR, NULL, "Run \"paxosctl doctor\".",
+		 "member \"%s\" does not reach this server after its restart", member->name);
+}
+
 /* Until then, the restart of another member could still cost the majority. */
 static void
 wait_until_reached(void)
@@ -76,10 +84,14 @@ wait_until_reached(void)
 				  "f"))
 		{
 			if (seconds_now() > deadline)
-				fail(EXIT_ERROR, NULL, "Run \"paxosctl doctor\".",
-					 "member \"%s\" does not reach this server after its restart", m->name);
+				fail_not_reached(m);
 			pause_briefly();
 		}
+		if (self != NULL && !m->self && m->conn != NULL && member_is_up(m) &&
+			await_further(m->conn,
+						  "NOT EXISTS (SELECT FROM paxos.members WHERE name = $1 AND NOT connected)",
+						  PARAMETERS(self->name)) != NULL)
+			fail_not_reached(m);
 	}
 }
 
@@ -99,6 +111,9 @@ update_step(const void *database)
 	has_drained = false;
 	use_database(database);
 	(void) node_state();
+
+	/* The root comes last, because a repeated command goes by its version. */
+	update_further_extensions();
 	execute(server.conn, "ALTER EXTENSION paxos_ext UPDATE");
 }
 
@@ -112,15 +127,15 @@ plan_return(const char *database)
 	use_database(database);
 	cluster = survey_cluster();
 	if (has_quorum(cluster) && !cluster->superseded)
-		plan_add(catch_up_step, database, "wait until the node of database \"%s\" has caught up",
-				 database);
+		plan_add(catch_up_step, database, "wait until the node of %s has caught up",
+				 all_databases_text());
 	version = query_value(server.conn,
 						  "SELECT default_version FROM pg_available_extensions "
 						  "WHERE name = 'paxos_ext' AND installed_version <> default_version",
 						  NO_PARAMETERS);
 	if (version != NULL && !options.no_update)
-		plan_add(update_step, database, "update the extension in database \"%s\" to version %s",
-				 database, version);
+		plan_add(update_step, database, "update the extension in %s to version %s",
+				 all_databases_text(), version);
 }
 
 void
@@ -138,8 +153,8 @@ command_restart(void)
 		use_database(*database);
 		check_majority_stays(survey_cluster(), RESTART);
 		plan_add(drain_step, *database,
-				 "drain the node of database \"%s\", and give open transactions %ld seconds",
-				 *database, options.drain_timeout);
+				 "drain the node of %s, and give open transactions %ld seconds",
+				 all_databases_text(), options.drain_timeout);
 	}
 	options.restart = true;
 	plan_restart();

@@ -33,6 +33,9 @@
 #define LINE_SOCKET_DIRECTORY 5
 #define LINE_LISTEN_ADDRESS 6
 
+/* Each cluster of the server has its workers in its database. */
+#define WORKERS "FROM pg_stat_activity WHERE backend_type IN ('paxos proposer', 'paxos learner')"
+
 #define LOCATION_HINT \
 	"Check that the server is running.  Use --pgdata, --cluster or --port to select another one."
 
@@ -295,15 +298,53 @@ open_server(const char *database)
 	enter_data_directory();
 }
 
-/* Each cluster of the server has its workers in its database. */
-static PGresult *
+int
+max_databases(PGconn *conn)
+{
+	return (int) field_number(
+		query(conn, "SELECT setting FROM pg_settings WHERE name = '" MAX_DATABASES "'", NO_PARAMETERS),
+		0, "setting");
+}
+
+/* NULL if the server can have no further databases.  SHOW would answer with the current database. */
+static const char *
+root_database(void)
+{
+	const char *list = query_value(
+		server.conn, "SELECT reset_val FROM pg_settings WHERE name = 'paxos.database'",
+		NO_PARAMETERS);
+
+	if (list == NULL || max_databases(server.conn) == 0)
+		return NULL;
+	list = trimmed(list);
+	if (list[0] == '"' && strchr(list + 1, '"') == list + strlen(list) - 1)
+		return format("%.*s", (int) strlen(list) - 2, list + 1);
+	return strchr(list, ',') == NULL ? list : NULL;
+}
+
+const char *
+instead_of_further(const char *database)
+{
+	const char *root = root_database();
+
+	if (root == NULL || equal(root, database) ||
+		query_value(server.conn, "SELECT 1 " WORKERS " AND datname = $1", PARAMETERS(database)) ==
+			NULL)
+		return database;
+	if (options.database != NULL)
+		fail(EXIT_USAGE, format("Its members are those of database \"%s\".", root),
+			 "Omit --dbname.  The command then concerns all databases.",
+			 "database \"%s\" is replicated as a part of the whole server", database);
+	return root;
+}
+
+PGresult *
 databases_with_workers(void)
 {
 	return query(server.conn,
-				 "SELECT DISTINCT datname FROM pg_stat_activity "
-				 "WHERE backend_type IN ('paxos proposer', 'paxos learner') "
-				 "AND datname IS NOT NULL ORDER BY 1",
-				 NO_PARAMETERS);
+				 "SELECT DISTINCT datname " WORKERS
+				 " AND datname = coalesce($1, datname) ORDER BY 1",
+				 PARAMETERS(root_database()));
 }
 
 const char *
@@ -311,6 +352,8 @@ only_cluster_database(void)
 {
 	PGresult *found = databases_with_workers();
 
+	if (root_database() != NULL)
+		return root_database();
 	if (PQntuples(found) > 1)
 		fail(EXIT_USAGE, NULL, "Select one with --dbname.", "this server has several clusters");
 	return PQntuples(found) == 1 ? field(found, 0, "datname") : server_setting("paxos.database");
@@ -339,8 +382,7 @@ open_node_database(void)
 	const char *database = named_database();
 
 	open_loaded_server(database);
-	if (database == NULL)
-		database = only_cluster_database();
+	database = database != NULL ? instead_of_further(database) : only_cluster_database();
 	if (database != NULL && !equal(database, server.database))
 		use_database(database);
 	return node_state();
@@ -367,6 +409,21 @@ open_cluster_database(void)
 		fail_no_cluster();
 }
 
+void
+open_database_to_look(void)
+{
+	if (options.database == NULL)
+	{
+		open_cluster_database();
+		return;
+	}
+	open_loaded_server(options.database);
+	if (!equal(options.database, server.database))
+		use_database(options.database);
+	if (!has_cluster(node_state()))
+		fail_no_cluster();
+}
+
 const char **
 open_cluster_databases(const char *database)
 {
@@ -375,6 +432,7 @@ open_cluster_databases(const char *database)
 	int n = 0;
 
 	open_loaded_server(named_database());
+	database = instead_of_further(database);
 	found = databases_with_workers();
 	for (int i = 0; i < PQntuples(found) && n < MAX_CLUSTERS; i++)
 	{

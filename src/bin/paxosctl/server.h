@@ -26,6 +26,9 @@ extern Server server;
 extern void open_server(const char *database);
 extern void open_cluster_database(void);
 
+/* The same as the second, for commands that change nothing: --dbname can also name a further database (further.c). */
+extern void open_database_to_look(void);
+
 /* The same as the second, but the database need not be in a cluster.  Returns the state of its node. */
 extern const char *open_node_database(void);
 
@@ -34,6 +37,18 @@ extern const char **open_cluster_databases(const char *database);
 
 /* From --dbname or PGDATABASE; or NULL. */
 extern const char *named_database(void);
+
+/* How many further databases the server of the connection has room for. */
+#define MAX_DATABASES "paxos.max_databases"
+#define DEFAULT_MAX_DATABASES 8
+#define MOST_DATABASES 64
+extern int max_databases(PGconn *conn);
+
+/* The root, if that is a further database of this server, and otherwise the argument.  Exits if --dbname names a further one. */
+extern const char *instead_of_further(const char *database);
+
+/* The databases of the server's clusters, except further ones, in the column "datname". */
+extern PGresult *databases_with_workers(void);
 
 /* Exits if the server has several.  NULL if it has not loaded the library. */
 extern const char *only_cluster_database(void);

@@ -66,9 +66,29 @@ or_else(const char *value, const char *otherwise)
 	return value != NULL ? value : otherwise;
 }
 
+static const char *
+databases_json(const PGresult *rows)
+{
+	Buffer list = {0};
+
+	for (int i = 0; i < PQntuples(rows); i++)
+	{
+		if (field(rows, i, "name") != NULL)
+			append_item(&list, ", ",
+						format("{\"name\": %s, \"member\": %s, \"state\": %s, \"leader\": %s, "
+							   "\"usable\": %s, \"problem\": %s}",
+							   quote_json(field(rows, i, "name")), quote_json(field(rows, i, "member")),
+							   quote_json(field(rows, i, "state")), quote_json(field(rows, i, "leader")),
+							   json_bool(field_is_true(rows, i, "usable")),
+							   quote_json(field(rows, i, "problem"))));
+	}
+	return format("[%s]", contents(&list));
+}
+
 static void
 add_json(const Cluster *cluster)
 {
+	const Cluster *weakest = weakest_of(cluster);
 	Buffer members = {0};
 
 	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
@@ -89,8 +109,10 @@ add_json(const Cluster *cluster)
 	result_add("voters", format("%d", cluster->voters));
 	result_add("voters_up", format("%d", cluster->voters_up));
 	result_add("failures_tolerated",
-			   has_quorum(cluster) ? format("%d", failures_tolerated(cluster)) : "null");
+			   has_quorum(weakest) ? format("%d", failures_tolerated(weakest)) : "null");
 	result_add("members", format("[%s]", contents(&members)));
+	if (cluster->databases != NULL)
+		result_add("databases", databases_json(cluster->databases));
 }
 
 static void
@@ -119,11 +141,11 @@ print_members(const Cluster *cluster)
 }
 
 static void
-print_summary(const Cluster *cluster, ExitCode health)
+print_votes(const Cluster *cluster)
 {
 	int tolerated = failures_tolerated(cluster);
 
-	printf("\nDatabase \"%s\": %d of %d voter%s up.  ", server.database, cluster->voters_up,
+	printf("Database \"%s\": %d of %d voter%s up.  ", one_line(cluster->database), cluster->voters_up,
 		   cluster->voters, plural(cluster->voters));
 	if (cluster->superseded)
 		printf("The cluster has been superseded by a recovery.\n");
@@ -135,6 +157,49 @@ print_summary(const Cluster *cluster, ExitCode health)
 		printf("The cluster tolerates no further failure.\n");
 	else
 		printf("The cluster tolerates %d more failure%s.\n", tolerated, plural(tolerated));
+}
+
+/* Only what the table of members does not show. */
+static void
+print_further_problems(const Cluster *cluster)
+{
+	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
+	{
+		if (m->state != NULL && !member_is_up(m))
+			printf("  Member \"%s\" is %s%s%s\n", one_line(m->name), member_state(m),
+				   m->error != NULL ? ": " : ".", m->error != NULL ? one_line(m->error) : "");
+	}
+}
+
+static void
+print_local_databases(const PGresult *rows)
+{
+	Buffer members = {0};
+
+	for (int i = 0; i < PQntuples(rows); i++)
+	{
+		const char *name = field(rows, i, "name");
+
+		if (equal(field(rows, i, "state"), "local"))
+			append_item(&members, ", ", field(rows, i, "member"));
+		if (members.length == 0 || equal(name, field(rows, i + 1, "name")))
+			continue;
+		printf("Database \"%s\" is not replicated.  It is on %s.\n", one_line(name),
+			   one_line(members.data));
+		members = (Buffer){0};
+	}
+}
+
+static void
+print_summary(const Cluster *cluster, ExitCode health)
+{
+	printf("\n");
+	for (const Cluster *c = cluster; c != NULL; c = c->next)
+	{
+		print_votes(c);
+		print_further_problems(c);
+	}
+	print_local_databases(cluster->databases);
 	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
 	{
 		if (m->voter && member_is_up(m) && why_no_vote(m) != NULL)
@@ -150,14 +215,17 @@ print_summary(const Cluster *cluster, ExitCode health)
 static ExitCode
 health_of(const Cluster *cluster)
 {
-	if (!has_quorum(cluster) || cluster->leader == NULL)
-		return EXIT_NO_QUORUM;
-	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
+	bool is_degraded = own_member(cluster) == NULL;
+
+	for (const Cluster *c = cluster; c != NULL; c = c->next)
 	{
-		if (why_no_vote(m) != NULL || PQntuples(m->alarms) > 0)
-			return EXIT_DEGRADED;
+		if (!has_quorum(c) || c->leader == NULL)
+			return EXIT_NO_QUORUM;
+		is_degraded |= c->voters != cluster->voters;
+		for (const Member *m = c->members; m < c->members + c->n_members; m++)
+			is_degraded |= why_no_vote(m) != NULL || PQntuples(m->alarms) > 0;
 	}
-	return own_member(cluster) != NULL ? EXIT_OK : EXIT_DEGRADED;
+	return is_degraded ? EXIT_DEGRADED : EXIT_OK;
 }
 
 static _Noreturn void
@@ -166,7 +234,7 @@ show_status(void)
 	const Cluster *cluster;
 	ExitCode health;
 
-	open_cluster_database();
+	open_database_to_look();
 	cluster = survey_cluster();
 	health = health_of(cluster);
 	if (options.json)

@@ -14,7 +14,7 @@
 
 /* clang-format off */
 static const char *const of_protocol[] = {
-	"paxos.election_timeout", "paxos.heartbeat_interval", "paxos.lag_timeout"};
+	"paxos.election_timeout", "paxos.heartbeat_interval", "paxos.lag_timeout", MAX_DATABASES};
 
 /* A witness runs no statements.  paxos.read_consistency is meant to be chosen for each member. */
 static const char *const of_results[] = {

@@ -17,8 +17,10 @@
  */
 #include "peers.h"
 #include "cluster.h"
+#include "databases.h"
 #include "variables.h"
 #include "files.h"
+#include "further.h"
 #include "handshake.h"
 #include "join.h"
 #include "login.h"
@@ -38,6 +40,8 @@
 	"current_setting('" STAGE_SETTING "', true) AS stage, "                            \
 	"current_setting('" PEERS_SETTING "', true) AS peers "                             \
 	"FROM paxos.status s, paxos.form_probe() p, paxos.health() h"
+
+#define VOTES_IN_MAJORITY "(SELECT voter AND 2 * voters > $1 FROM paxos.status)"
 
 typedef struct Answer
 {
@@ -66,8 +70,7 @@ static void
 drop_database(void)
 {
 	use_database("template1");
-	execute(server.conn, "SET client_min_messages = warning");
-	execute(server.conn, "DROP DATABASE IF EXISTS %s WITH (FORCE)", quote_name(container.database));
+	drop_initial_database(container.database);
 }
 
 /* ---- asking ---- */
@@ -167,6 +170,7 @@ form(void)
 {
 	const char *name = default_member_name(*container.self);
 
+	prepare_databases_for_forming();
 	note("paxosctl: no peer is in a cluster, so this node forms one");
 	enter_stage(STAGE_FORMING);
 	query(server.conn, "SELECT paxos.create_cluster(ARRAY[$1::text], ARRAY[$2::text])",
@@ -176,20 +180,17 @@ form(void)
 
 /*
  * The initialization scripts run on every new volume, because they also set up what is not replicated.  What they have
- * made in the database would be in the way, and their roles may have been changed or dropped in the cluster since.
+ * made in the databases would be in the way, and their roles may have been changed or dropped in the cluster since.
  */
 static void
-discard_initial_data(Address address)
+discard_initial_data(PGconn *member)
 {
-	const char *error;
-	PGconn *member = try_connect(node_conninfo(address, container.database), &error);
 	PGresult *roles;
 
-	if (member == NULL)
-		wait_for(error);
 	note("paxosctl: replacing the new database \"%s\" and its roles with the cluster's",
 		 container.database);
 	drop_database();
+	discard_initial_databases(member);
 	roles = query(
 		server.conn,
 		format("SELECT unnest(%s) AS name", user_roles(server.conn, "rolname <> session_user")),
@@ -205,19 +206,25 @@ discard_initial_data(Address address)
 				NULL)
 			execute(server.conn, "ALTER ROLE %s NOLOGIN", quote_name(name));
 	}
-	PQfinish(member);
 
 	/* CREATE EXTENSION would warn that they exist. */
 	(void) try_query(server.conn, "DROP ROLE IF EXISTS " NODE_ROLE ", paxos_peer", NO_PARAMETERS);
 }
 
 static void
-join(Address member, const char *state)
+join(Address address, const char *state)
 {
+	const char *error;
+	PGconn *member = try_connect(node_conninfo(address, container.database), &error);
+
+	if (member == NULL)
+		wait_for(error);
+	prepare_databases_for_joining(member);
 	if (read_stage() == STAGE_NEW && !is_in_cluster(state))
 		discard_initial_data(member);
+	PQfinish(member);
 	enter_stage(STAGE_JOINING);
-	join_without_token(member, container.database, open_for_preparation(container.database));
+	join_without_token(address, container.database, open_for_preparation(container.database));
 }
 
 static void
@@ -261,15 +268,20 @@ become_member(const char *state)
 static void
 open_to_clients(void)
 {
+	const char *peers = format("%d", container.n_peers);
+	const char *database;
+
 	require_superuser("open this node to clients");
 	if (read_stage() == STAGE_FORMING)
 	{
-		execute(server.conn, "SELECT paxos.replicate_database()");
+		replicate_initial_databases();
 		enter_stage(STAGE_JOINING);
 	}
-	if (!query_is_true(server.conn, "SELECT voter AND 2 * voters > $1 FROM paxos.status",
-					   PARAMETERS(format("%d", container.n_peers))))
+	if (!query_is_true(server.conn, "SELECT " VOTES_IN_MAJORITY, PARAMETERS(peers)))
 		wait_for("a majority of the peers to become voters");
+	database = further_without(server.conn, VOTES_IN_MAJORITY, PARAMETERS(peers));
+	if (database != NULL)
+		wait_for(format("a majority of the peers to become voters in database \"%s\"", database));
 	enter_stage(STAGE_OPEN);
 }
 
@@ -286,6 +298,7 @@ update_extension(void)
 					   NO_PARAMETERS))
 		wait_for("all members to run the new version, before the extension is updated");
 	require_superuser("update the extension");
+	update_further_extensions();
 	execute(server.conn, "SET lock_timeout = '1s'; ALTER EXTENSION paxos_ext UPDATE");
 	note("paxosctl: the extension has been updated");
 }

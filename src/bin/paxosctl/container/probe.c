@@ -10,6 +10,7 @@
 #include "commands.h"
 #include "variables.h"
 #include "files.h"
+#include "further.h"
 #include "login.h"
 #include "options.h"
 #include "report.h"
@@ -27,6 +28,18 @@ check_server(bool must_accept)
 			 answer == PQPING_REJECT ? "does not accept connections" : "does not answer");
 }
 
+/* NULL if all further databases work. */
+static const char *
+why_further_cannot_write(void)
+{
+	if (!replicates_server(server.conn))
+		return NULL;
+	return query_value(server.conn,
+					   "SELECT format('Database \"%s\" is not usable.  %s', name, problem) "
+					   "FROM paxos.databases WHERE state = 'ready' AND usable IS NOT TRUE",
+					   NO_PARAMETERS);
+}
+
 static void
 check_can_write(void)
 {
@@ -42,9 +55,10 @@ check_can_write(void)
 	{
 		PGresult *health = query_extension(server.conn, "SELECT * FROM paxos.health()");
 
-		if (field_is_true(health, 0, "can_write"))
+		if (!field_is_true(health, 0, "can_write"))
+			why = field(health, 0, "why");
+		else if ((why = why_further_cannot_write()) == NULL)
 			return;
-		why = field(health, 0, "why");
 	}
 	fail(EXIT_NO_QUORUM, why, NULL, "this node cannot write");
 }

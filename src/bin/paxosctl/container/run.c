@@ -93,6 +93,7 @@ start_server(void)
 {
 	char **command;
 
+	remove_file(RESTART_FILE);
 	configure_node();
 	command = server_command();
 	if (is_told_to_stop())
@@ -102,16 +103,18 @@ start_server(void)
 		become_program(command);
 }
 
-/* The joiner has found that the cluster's database has another name (peers.c). */
+/* The joiner has changed settings (databases.c), or found that the cluster's database has another name (peers.c). */
 static void
-restart_if_renamed(void)
+restart_if_asked(void)
 {
 	const char *database = read_file(DATABASE_FILE);
+	bool is_renamed =
+		equal(database, container.former_database) && !equal(database, container.database);
 
-	if (is_stopping || !equal(database, container.former_database) ||
-		equal(database, container.database))
+	if (is_stopping || (!is_renamed && read_file(RESTART_FILE) == NULL))
 		return;
-	container.database = container.former_database;
+	if (is_renamed)
+		container.database = container.former_database;
 	is_restarting = true;
 	kill(postmaster, SIGINT);
 }
@@ -136,7 +139,7 @@ reap_children(void)
 		if (child == joiner)
 		{
 			joiner = 0;
-			restart_if_renamed();
+			restart_if_asked();
 		}
 		if (child == drainer)
 		{

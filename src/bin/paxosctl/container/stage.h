@@ -12,7 +12,7 @@ typedef enum Stage
 {
 	STAGE_NEW,      /* in no cluster, and has only what the initialization has made */
 	STAGE_EXISTING, /* in no cluster, and may have a user's data */
-	STAGE_FORMING,  /* forms the cluster, and replicates its database */
+	STAGE_FORMING,  /* forms the cluster, and replicates its databases */
 	STAGE_JOINING,  /* waits for the data, and until a majority of the peers votes */
 	STAGE_OPEN      /* clients may write */
 } Stage;

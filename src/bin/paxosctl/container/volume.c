@@ -65,23 +65,39 @@ program(const char *name)
 	return self != NULL ? format("%s/%s", directory_of(self), name) : name;
 }
 
-/* The value that the user's files and arguments give to a setting. */
 static const char *
-users_setting(const char *name)
+command_to_show(const char *name)
 {
 	Buffer command = {0};
-	char *line = NULL;
-	size_t size = 0;
-	FILE *output;
 
 	append(&command, "%s -C %s", quote_shell(program("postgres")), name);
 	for (char **argument = options.server_arguments; *argument != NULL; argument++)
 		append_item(&command, " ", quote_shell(*argument));
-	output = popen(command.data, "r");
+	return command.data;
+}
+
+/* The value that the user's files and arguments give to a setting. */
+static const char *
+users_setting(const char *name)
+{
+	FILE *output = popen(command_to_show(name), "r");
+	char *line = NULL;
+	size_t size = 0;
+
 	if (output == NULL || getline(&line, &size, output) < 0 || pclose(output) != 0)
 		fail(EXIT_ERROR, NULL, "Correct the setting or the argument that is named above.",
 			 "could not read the server's configuration");
 	return trimmed(line);
+}
+
+/* Without the library, the program knows the setting only if it is set. */
+static bool
+has_room_for_databases(void)
+{
+	char *value;
+
+	return run_shell(format("%s 2>/dev/null", command_to_show(MAX_DATABASES)), &value) &&
+		   strtol(value, NULL, 10) > 0;
 }
 
 /* ---- initialization ---- */
@@ -253,14 +269,14 @@ void
 configure_node(void)
 {
 	const char *path = users_setting("hba_file");
-	const char *text = hba_file_for_members(path, container.database);
+	const char *text = hba_file_for_members(path, container.database, has_room_for_databases());
 	const char *error = equal(read_file(path), text) ? NULL : try_write_file(path, text);
 
 	if (error != NULL)
 	{
 		note("paxosctl: error: %s\n"
 			 "paxosctl: hint: If \"%s\" is read-only, put these lines at its beginning:\n%s",
-			 error, path, trimmed(hba_lines_for_members(container.database)));
+			 error, path, trimmed(hba_lines_for_members(container.database, true)));
 		finish(EXIT_ERROR);
 	}
 	if (!equal(read_file(DATABASE_FILE), container.database))
