@@ -8,7 +8,7 @@ secretName: ""
 
 replicas: 3
 
-# The replicated database, and the superuser that owns it.  They cannot be changed later.
+# The first database, and the superuser that owns it.  They cannot be changed later.
 database: app
 owner: app
 
@@ -16,6 +16,7 @@ owner: app
 forceRevision: 0
 
 # Settings of PostgreSQL, as in {max_connections: 200}.  "paxosctl config" cannot change these.
+# A new cluster has room for 8 further databases.  {paxos.max_databases: 16} makes room for more.
 settings: {}
 
 # Further environment variables, in the form of a container's "env".

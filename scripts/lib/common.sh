@@ -87,15 +87,19 @@ suite_of_postgresql() {		# major
 		*) die "Debian has no source package of PostgreSQL $1 (there are 15, 17 and 18)" ;;
 	esac
 }
-# That source, unpacked into DIRECTORY/tree.  Lists of apt are in the directory, too: the system's sources stay as
-# they are.
-fetch_postgresql() {			# major directory
-	local suite apt
-	suite=$(suite_of_postgresql "$1") || return
-	mkdir -p "$2/lists/partial" "$2/parts" "$2/tree"
-	echo "deb-src [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] http://deb.debian.org/debian $suite main" >"$2/list"
-	apt=(-o "Dir::Etc::sourcelist=$2/list" -o "Dir::Etc::sourceparts=$2/parts" -o "Dir::State::lists=$2/lists")
+# Downloads a source package.  Lists of apt are in the directory, too: the system's sources stay as they are.
+fetch_source() {			# suite package directory
+	local apt=(-o "Dir::Etc::sourcelist=$3/list" -o "Dir::Etc::sourceparts=$3/parts" -o "Dir::State::lists=$3/lists")
+	mkdir -p "$3/lists/partial" "$3/parts"
+	echo "deb-src [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] http://deb.debian.org/debian $1 main" >"$3/list"
 	apt-get -q "${apt[@]}" update || return
-	(cd "$2" && apt-get -q "${apt[@]}" source --download-only "postgresql-$1") || return
+	(cd "$3" && apt-get -q "${apt[@]}" source --download-only "$2")
+}
+# The source of PostgreSQL, unpacked into DIRECTORY/tree.
+fetch_postgresql() {			# major directory
+	local suite
+	suite=$(suite_of_postgresql "$1") || return
+	fetch_source "$suite" "postgresql-$1" "$2" || return
+	mkdir -p "$2/tree"
 	tar -xf "$2"/postgresql-"$1"_*.orig.tar.* -C "$2/tree" --strip-components=1
 }

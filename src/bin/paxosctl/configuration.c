@@ -184,6 +184,8 @@ minimums_for(int databases)
 int
 configured_databases(void)
 {
+	if (is_on_command_line(MAX_DATABASES))
+		return max_databases(server.conn);
 	return (int) strtol(configured(MAX_DATABASES).value, NULL, 10);
 }
 

@@ -306,8 +306,6 @@ databases_wanted(const Preparation *p)
 {
 	int wanted = options.max_databases > 0 ? options.max_databases : configured_databases();
 
-	if (max_databases(server.conn) > wanted && options.max_databases == 0)
-		wanted = max_databases(server.conn);
 	return wanted > p->min_databases ? wanted : p->min_databases;
 }
 

@@ -31,17 +31,15 @@ replicate_server(void)
 }
 
 void
-replicate_database(const char *database, bool force, const char *hint)
+replicate_database(const char *database, bool force)
 {
 	PGresult *result = try_query(server.conn,
 								 format("SELECT %s.paxos_add_database($1::text, $2::boolean)",
 										extension_schema(server.conn)),
 								 PARAMETERS(database, json_bool(force)));
 
-	if (hint == NULL && has_sqlstate(result, "55006"))
-		hint = "Stop its clients, or use --force to end their sessions.";
 	if (!succeeded(result))
-		fail_query(server.conn, result, hint);
+		fail_query(server.conn, result, has_sqlstate(result, "55006") && !force ? "Stop its clients, or use --force to end their sessions." : NULL);
 }
 
 void
@@ -60,7 +58,7 @@ note_local_databases(void)
 static void
 convert_step(const void *database)
 {
-	replicate_database(database, options.force, NULL);
+	replicate_database(database, options.force);
 }
 
 void

@@ -7,9 +7,9 @@
 
 #include <stdbool.h>
 
-/* Both work in the root database, and exit after an error.  A hint replaces the server's, unless it is NULL. */
+/* Both work in the root database, and exit after an error. */
 extern void replicate_server(void);
-extern void replicate_database(const char *database, bool force, const char *hint);
+extern void replicate_database(const char *database, bool force);
 
 /* Names the databases of this server that are not replicated, if there are any. */
 extern void note_local_databases(void);

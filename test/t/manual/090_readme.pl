@@ -9,12 +9,13 @@ use Test::More;
 my (@steps, $in);
 for my $page ('README.md', 'docs/whole-database.md', 'docs/tutorial.md')
 {
-	# The tutorial continues the demo, whose database is replicated.
-	push @steps, { node => 1, sql => 'SELECT paxos_replicate_database();', says => '' } if $page =~ /tutorial/;
+	# Each page begins with a new cluster.  The tutorial continues the demo, which replicates the whole server.
+	push @steps, { action => 'new' };
+	push @steps, { node => 1, sql => 'SELECT paxos_replicate_server();', says => '' } if $page =~ /tutorial/;
 	open my $f, '<', "$FindBin::RealBin/../../../$page" or die "$page: $!";
 	while (<$f>)
 	{
-		push @steps, { node => 1, sql => 'SELECT paxos_unreplicate_database();', says => '' } if /^## Replicating only some tables/;
+		push @steps, { action => 'new' } if /^## Replicating only some tables/;
 		if (m{^scripts/demo (kill|revive) (\d)$}) { push @steps, { action => $1, node => $2 } }
 		if (/^```sql/) { $in = 1; next }
 		if (/^```/) { $in = 0; next }
@@ -23,10 +24,6 @@ for my $page ('README.md', 'docs/whole-database.md', 'docs/tutorial.md')
 		else { $steps[-1]{says} .= $_ }
 	}
 	close $f;
-
-	# Each page begins without these tables, and with the built-in defaults.
-	push @steps, { node => 1, sql => 'SET client_min_messages = warning; DROP TABLE IF EXISTS seat, job;', says => '' },
-	  { node => 1, sql => 'SELECT paxos_unreplicate_database();', says => '' };
 }
 cmp_ok(scalar(@steps), '>', 25, 'the pages have ' . @steps . ' statements');
 
@@ -43,10 +40,16 @@ sub plain
 	return $s;
 }
 
-my $c = PaxosCluster->new(nodes => 3);
-$c->await_followers;
+my $c;
 for my $s (@steps)
 {
+	if (($s->{action} // '') eq 'new')
+	{
+		$c->stop_all if $c;
+		$c = PaxosCluster->new(nodes => 3, conf => "paxos.max_databases = 1\nmax_connections = 75\nmax_worker_processes = 20");
+		$c->await_followers;
+		next;
+	}
 	my $node = $c->node($s->{node});
 	if ($s->{action})
 	{
@@ -60,7 +63,7 @@ for my $s (@steps)
 	my $got = $r->{out} . $r->{err};
 	$got =~ s/^(Output format is|Tuples only is|Default footer is).*\n?//mg;
 	$got =~ s/^psql:[^ ]* //mg;
-	$got =~ s/^ paxos_(?:un)?replicate_database *\n-+\n//m;	# the pages omit a void result
+	$got =~ s/^ paxos_(?:un)?replicate_(?:database|server) *\n-+\n//m;	# the pages omit a void result
 	is(plain($got), plain($s->{says}), "node$s->{node}=# $s->{sql}");
 }
 done_testing;

@@ -7,7 +7,6 @@ use PaxosCluster;
 use Test::More;
 
 my $page = PaxosCluster::Node::slurp("$FindBin::RealBin/../../../docs/topologies.md");
-$page =~ s/^## Three databases on three servers\n.*//ms;    # 283 carries that out
 my ($conf, $prefer, @more) = $page =~ /^```(?:sql)?\n(.*?)^```/msg;
 is(scalar @more, 0, 'these shapes have two blocks');
 my $write = "SET paxos.statement_timeout = '60s'; UPDATE t SET n = n + 1 WHERE id = 1 RETURNING n";

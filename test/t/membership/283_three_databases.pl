@@ -1,19 +1,16 @@
-# Several clusters on the same servers, each with its own database: docs/topologies.md, carried out.  A cluster
+# Several clusters on the same servers, each with its own database in paxos.database.  A cluster
 # that was there alone gets two beside it; a server is killed in every role; what stops one cluster does
 # not stop the others; and leaders spread over the servers.
 use strict;
 use warnings;
-use FindBin;
 use PaxosCluster;
 use Test::More;
 
-my $page = PaxosCluster::Node::slurp("$FindBin::RealBin/../../../docs/topologies.md");
-my ($conf, $form) = $page =~ /^## Three databases on three servers\n.*?^```\n(.*?)^```.*?^```sql\n(.*?)^```/ms;
+my $conf = "paxos.database = 'shop, stock, mail'\nmax_worker_processes = 16\n";
 my @databases = qw(shop stock mail);
 my $c = PaxosCluster->new(nodes => 3, database => 'shop');
 my @servers = $c->nodes;
 my ($one, $two, $three) = @servers;
-my %at = (a => $one, b => $two, c => $three);
 
 # What is done in one of the databases: the helpers of PaxosCluster look into that one.
 sub in_database { my ($database, $code) = @_; local $c->{database} = $database; return $code->(); }
@@ -42,7 +39,7 @@ my $two_of_one = $one->try("SELECT paxos_create_cluster(ARRAY[" . join(', ', map
 like($two_of_one->{message}, qr/are the same server/, 'two databases of a server are not two members');
 for my $database (qw(stock mail))
 {
-	my $sql = in_database($database, sub { $form =~ s/host=(\w)\.example\.org dbname=shop user=node/$at{$1}->member_conninfo/ger });
+	my $sql = in_database($database, sub { 'SELECT paxos_create_cluster(ARRAY[' . join(', ', map { "'" . $_->member_conninfo . "'" } @servers) . '])' });
 	if ($database eq 'mail')
 	{
 		like($one->try($sql, database => 'mail')->{err}, qr/max_connections = 60 is too low for one more cluster/, 'no cluster for whose nodes there are no connections');

@@ -49,6 +49,11 @@ CREATE DATABASE app;
 CREATE TABLE item (id serial PRIMARY KEY, name text);
 INSERT INTO item (name) VALUES ('seed');
 CREATE ROLE intern LOGIN;
+CREATE DATABASE scratch;
+CREATE DATABASE wiki;
+\connect wiki
+CREATE TABLE page (id serial PRIMARY KEY);
+INSERT INTO page DEFAULT VALUES;
 SQL
 pg_ctl stop -s
 [ -z "$FAIL" ]
@@ -62,6 +67,9 @@ sub start_sql
 			"host=db.example.org hostaddr=127.0.0.1 port=$n->{port} dbname=app user=shop password=password sslmode=verify-full sslrootcert=$n3->{dir}/data/paxosctl/ca.crt" ]);
 }
 sub sql { my (@arguments) = @_; my $r = finish_program(start_sql(@arguments)); return $r->{code} ? $r->{err} : $r->{out} }
+
+sub in_wiki { my ($n, $sql) = @_; return sql($n, '\connect wiki', $sql) }
+sub databases { my ($n) = @_; return sql($n, q{SELECT string_agg(name || ':' || state, ' ' ORDER BY name) FROM paxos.databases}) }
 
 sub as_shop { my ($n, @command) = @_; return finish_program(launch($n, \@command, PGHOST => $n->{dir}, PGPORT => $n->{port}, PGUSER => 'shop', PGDATABASE => 'app', PGPASSWORD => 'password')) }
 
@@ -139,9 +147,12 @@ chmod 0755, "$dir/etc";
 refused($n1, 'another container is using data directory');
 is(sql($n2, q{INSERT INTO item (name) VALUES ('second')}, 'DROP ROLE intern'), '', 'the nodes form a cluster, with certificates for the service');
 is(sql($n3, 'TABLE item ORDER BY id'), "1|seed\n2|second", '... which has the initial data once');
+is(in_wiki($n2, 'INSERT INTO page DEFAULT VALUES') . in_wiki($n3, 'TABLE page ORDER BY id'), "1\n2", '... also in the other databases of the scripts');
+is(sql($n3, 'DROP DATABASE scratch', 'CREATE DATABASE later'), '', 'it replicates the whole server');
+is(databases($n2), 'app:root later:ready postgres:local wiki:ready', '... except the database postgres');
 is(sql($n3, 'SHOW work_mem'), '5MB', 'the server has got its arguments');
 like(as_shop($n1, qw(paxosctl config set), $_, 9000)->{err}, qr/is set on the server's command line/, "... so paxosctl config refuses $_") for qw(work_mem statement_timeout);
-like(as_shop($n1, qw(paxosctl config set max_connections 90))->{err}, qr/restart the container/, 'it can set others');
+like(as_shop($n1, qw(paxosctl config set max_connections 190))->{err}, qr/restart the container/, 'it can set others');
 my $fixes = as_shop($n1, qw(paxosctl doctor))->{out};
 like($fixes, qr/need a restart: max_connections\n  fix: outside the container .* paxosctl drain && (?:docker compose|kubectl) /, "doctor's advice fits a container");
 unlike($fixes, qr/pg_ctl|listen_addresses|shared_preload/, '... and it does not take the arguments for changes');
@@ -209,7 +220,8 @@ run($n2);
 await_ready(@nodes);
 is(sql($n1, 'SELECT cluster_id, voters, node_id FROM paxos.status'), "$cluster|3|4", '... and then replaces itself');
 is(sql($n1, 'SELECT name FROM item ORDER BY id'), "seed\nsecond\nlast", '... with all data');
-ok(PaxosCluster::poll('the setting', sub { slurp("$n1->{dir}/data/postgresql.auto.conf") =~ /^max_connections = '90'/m }), '... and the shared settings');
+is(databases($n1) . in_wiki($n1, 'SELECT count(*) FROM page'), 'app:root later:ready postgres:local wiki:ready2', "... and the cluster's databases, in place of its own");
+ok(PaxosCluster::poll('the setting', sub { slurp("$n1->{dir}/data/postgresql.auto.conf") =~ /^max_connections = '190'/m }), '... and the shared settings');
 is(sql($n1, q{SELECT count(*) FROM pg_roles WHERE rolname = 'intern'}), 0, '... and without a role that was dropped after the initialization');
 is(finish_program(launch($n2, [ qw(paxosctl leave -U shop -d app -h), $n2->{dir}, '-p', $n2->{port} ]))->{code}, 0, 'a node leaves');
 like(sql($n2, 'SELECT 1'), qr/is closed on this server/, '... and turns even a superuser away');
@@ -230,6 +242,19 @@ stop($_) for @nodes;
 run($_) for @nodes;
 await_ready(@nodes);
 is(sql($n3, 'TABLE item'), '1|seed', 'as the first peer, that node brings its data into the cluster');
+is(databases($n1), 'app:root postgres:local scratch:local wiki:local', '... but converts no other database');
+is(in_wiki($n3, 'TABLE page'), 1, '... and the new node keeps those that are local');
+stop($_) for @nodes;
+
+# ---- a cluster that replicates one database ----
+
+remove_tree(map { "$_->{dir}/data" } @nodes);
+@nodes = ($n2, $n1);
+$n2->{arguments} = [qw(-c paxos.max_databases=0)];
+run($_) for @nodes;
+await_ready(@nodes);
+is(sql($n1, 'SHOW paxos.max_databases', 'SHOW max_connections') . databases($n1) . in_wiki($n1, 'TABLE page'), "0\n1001", 'a new node follows it');
+unlike(slurp("$n1->{dir}/data/pg_hba.conf"), qr/^hostssl all/m, '... and admits nodes to no other database');
 stop($_) for @nodes;
 
 is(join('', grep { index(slurp($_), $secret) >= 0 } glob "$dir/*/run*.{out,err} $dir/*/data/*.{conf,opts} $dir/*/data/paxosctl/*"), '', 'no log or setting has the secret');

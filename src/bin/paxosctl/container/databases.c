@@ -59,6 +59,8 @@ prepare_databases_for_forming(void)
 														 : max_databases(server.conn));
 	if (read_stage() == STAGE_NEW)
 		write_file(CONVERT_FILE, "");
+	else
+		remove_file(CONVERT_FILE);
 }
 
 void
@@ -80,8 +82,7 @@ convert_databases_of_scripts(void)
 	for (int i = 0; i < PQntuples(found); i++)
 	{
 		note("paxosctl: replicating database \"%s\"", one_line(field(found, i, "name")));
-		replicate_database(field(found, i, "name"), true,
-						   "Correct or drop that database on this node, or raise " MAX_DATABASES ".");
+		replicate_database(field(found, i, "name"), true);
 	}
 }
 
