@@ -188,10 +188,9 @@ row_of(const char *database, const Member *member)
 	const PGresult *rows = cluster.databases;
 	int row = 0;
 
-	while (row < PQntuples(rows) &&
-		   !(equal(field(rows, row, "name"), database) &&
-			 equal(field(rows, row, "member"), member->name) &&
-			 equal(field(rows, row, "state"), "ready")))
+	while (row < PQntuples(rows) && !(equal(field(rows, row, "name"), database) &&
+									  equal(field(rows, row, "member"), member->name) &&
+									  equal(field(rows, row, "state"), "ready")))
 		row++;
 	return row;
 }

@@ -28,8 +28,8 @@ typedef struct Member
 	long long applied; /* -1 if unknown */
 
 	const char *state; /* in a further database, if it is up in the root; otherwise NULL */
-	bool is_silent;  /* it has been asked for its state in vain */
-	PGconn *session; /* to the server at its address, even if that does not work as this member */
+	bool is_silent;    /* it has been asked for its state in vain */
+	PGconn *session;   /* to the server at its address, even if that does not work as this member */
 
 	/* What the member says itself.  All are NULL if it could not be asked. */
 	PGconn *conn;     /* also NULL if it was asked through paxos.cluster */

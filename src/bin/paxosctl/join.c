@@ -39,9 +39,9 @@
 	"WHEN 'b' THEN format('builtin BUILTIN_LOCALE %L', j->>'datlocale') ELSE 'libc' END "       \
 	"FROM pg_database d, to_jsonb(d) j WHERE datname = current_database()"
 
-#define USER_TABLE_QUERY \
+#define USER_TABLE_QUERY                                                                  \
 	"SELECT c.oid::regclass FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace " \
-	"WHERE relkind IN ('r', 'p', 'm') AND relpersistence <> 't' " \
+	"WHERE relkind IN ('r', 'p', 'm') AND relpersistence <> 't' "                         \
 	"AND nspname NOT IN ('pg_catalog', 'information_schema', 'paxos') LIMIT 1"
 
 static Sponsor sponsor;
@@ -179,7 +179,8 @@ check_no_database_is_in_the_way(void)
 		const char *error;
 		PGconn *conn = try_connect(
 			format("%sdbname=%s", conninfo_of(server.conn), quote_conninfo(name)), &error);
-		const char *table = conn != NULL ? query_value(conn, USER_TABLE_QUERY, NO_PARAMETERS) : NULL;
+		const char *table =
+			conn != NULL ? query_value(conn, USER_TABLE_QUERY, NO_PARAMETERS) : NULL;
 
 		PQfinish(conn);
 		if (table != NULL)

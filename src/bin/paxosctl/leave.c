@@ -48,7 +48,8 @@ has_copy(const Cluster *cluster, const Member *self)
 		for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
 		{
 			if (!m->self && m->voter && !m->witness && member_is_up(m) &&
-				(options.force || (!has_alarm(m, "divergence") && applied_by(cluster, m) >= self->applied)))
+				(options.force ||
+				 (!has_alarm(m, "divergence") && applied_by(cluster, m) >= self->applied)))
 				return true;
 		}
 		pause_briefly();
@@ -269,8 +270,7 @@ command_rejoin(void)
 			 open_hint("A new member needs an empty server, and \"paxosctl join\"."),
 			 "another server runs at this member's address");
 	if (equal(state, "fenced") || equal(state, "removed"))
-		plan_add(rejoin_step, NULL,
-				 "drop the consensus tables of %s, and join again as a new node",
+		plan_add(rejoin_step, NULL, "drop the consensus tables of %s, and join again as a new node",
 				 all_databases_text());
 	else
 		plan_further_rejoins();

@@ -48,8 +48,7 @@ check_further_majorities(const Cluster *cluster, const Member *member)
 static bool
 is_half_removed(const Cluster *cluster, const char *name)
 {
-	return query_value(server.conn,
-					   "SELECT 1 FROM paxos.members WHERE $1 IN (name, node_id::text)",
+	return query_value(server.conn, "SELECT 1 FROM paxos.members WHERE $1 IN (name, node_id::text)",
 					   PARAMETERS(name)) == NULL &&
 		   has_quorum(cluster) &&
 		   further_without(server.conn, LACKS_MEMBER, PARAMETERS(name)) != NULL;

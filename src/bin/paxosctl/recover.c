@@ -147,7 +147,7 @@ databases_of_backup(void)
 		return 0;
 	n = field_number(query(server.conn, "SELECT count(*) - 3 AS n FROM pg_database", NO_PARAMETERS),
 					 0, "n");
-	return n > MOST_DATABASES ? MOST_DATABASES
+	return n > MOST_DATABASES          ? MOST_DATABASES
 		   : n > DEFAULT_MAX_DATABASES ? (int) n
 									   : DEFAULT_MAX_DATABASES;
 }

@@ -39,7 +39,10 @@ replicate_database(const char *database, bool force)
 								 PARAMETERS(database, json_bool(force)));
 
 	if (!succeeded(result))
-		fail_query(server.conn, result, has_sqlstate(result, "55006") && !force ? "Stop its clients, or use --force to end their sessions." : NULL);
+		fail_query(server.conn, result,
+				   has_sqlstate(result, "55006") && !force
+					   ? "Stop its clients, or use --force to end their sessions."
+					   : NULL);
 }
 
 void

@@ -88,9 +88,9 @@ wait_until_reached(void)
 			pause_briefly();
 		}
 		if (self != NULL && !m->self && m->conn != NULL && member_is_up(m) &&
-			await_further(m->conn,
-						  "NOT EXISTS (SELECT FROM paxos.members WHERE name = $1 AND NOT connected)",
-						  PARAMETERS(self->name)) != NULL)
+			await_further(
+				m->conn, "NOT EXISTS (SELECT FROM paxos.members WHERE name = $1 AND NOT connected)",
+				PARAMETERS(self->name)) != NULL)
 			fail_not_reached(m);
 	}
 }

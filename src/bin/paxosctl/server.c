@@ -302,7 +302,8 @@ int
 max_databases(PGconn *conn)
 {
 	return (int) field_number(
-		query(conn, "SELECT setting FROM pg_settings WHERE name = '" MAX_DATABASES "'", NO_PARAMETERS),
+		query(conn, "SELECT setting FROM pg_settings WHERE name = '" MAX_DATABASES "'",
+			  NO_PARAMETERS),
 		0, "setting");
 }
 
@@ -310,9 +311,9 @@ max_databases(PGconn *conn)
 static const char *
 root_database(void)
 {
-	const char *list = query_value(
-		server.conn, "SELECT reset_val FROM pg_settings WHERE name = 'paxos.database'",
-		NO_PARAMETERS);
+	const char *list =
+		query_value(server.conn, "SELECT reset_val FROM pg_settings WHERE name = 'paxos.database'",
+					NO_PARAMETERS);
 
 	if (list == NULL || max_databases(server.conn) == 0)
 		return NULL;

@@ -74,13 +74,14 @@ databases_json(const PGresult *rows)
 	for (int i = 0; i < PQntuples(rows); i++)
 	{
 		if (field(rows, i, "name") != NULL)
-			append_item(&list, ", ",
-						format("{\"name\": %s, \"member\": %s, \"state\": %s, \"leader\": %s, "
-							   "\"usable\": %s, \"problem\": %s}",
-							   quote_json(field(rows, i, "name")), quote_json(field(rows, i, "member")),
-							   quote_json(field(rows, i, "state")), quote_json(field(rows, i, "leader")),
-							   json_bool(field_is_true(rows, i, "usable")),
-							   quote_json(field(rows, i, "problem"))));
+			append_item(
+				&list, ", ",
+				format("{\"name\": %s, \"member\": %s, \"state\": %s, \"leader\": %s, "
+					   "\"usable\": %s, \"problem\": %s}",
+					   quote_json(field(rows, i, "name")), quote_json(field(rows, i, "member")),
+					   quote_json(field(rows, i, "state")), quote_json(field(rows, i, "leader")),
+					   json_bool(field_is_true(rows, i, "usable")),
+					   quote_json(field(rows, i, "problem"))));
 	}
 	return format("[%s]", contents(&list));
 }
@@ -145,8 +146,8 @@ print_votes(const Cluster *cluster)
 {
 	int tolerated = failures_tolerated(cluster);
 
-	printf("Database \"%s\": %d of %d voter%s up.  ", one_line(cluster->database), cluster->voters_up,
-		   cluster->voters, plural(cluster->voters));
+	printf("Database \"%s\": %d of %d voter%s up.  ", one_line(cluster->database),
+		   cluster->voters_up, cluster->voters, plural(cluster->voters));
 	if (cluster->superseded)
 		printf("The cluster has been superseded by a recovery.\n");
 	else if (!has_quorum(cluster))
