@@ -50,7 +50,7 @@ sub databases
 	return $n->sql(q{SELECT string_agg(datname, ' ' ORDER BY datname) FROM pg_database WHERE datname LIKE 'test%'});
 }
 
-passes('the tests pass', 400, qw(--keepdb aggregation basic delete get_or_create many_to_many multiple_database select_for_update transactions));
+passes('the tests pass', 400, qw(--keepdb basic bulk_create delete many_to_one get_or_create many_to_many multiple_database select_for_update transactions));
 is(databases($_), join(' ', map { ("test_$_", "test_${_}_1", "test_${_}_2") } qw(django other)), "node $_->{number} has their databases") for $c->nodes;
 is(psql($n1, 'test_django_2', q{SELECT relam = (SELECT oid FROM pg_am WHERE amname = 'paxos') FROM pg_class WHERE relname = 'basic_article'}),
 	't', '... with replicated tables');

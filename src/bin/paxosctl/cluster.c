@@ -253,7 +253,10 @@ survey_cluster(void)
 
 		/* Unless it has been dropped meanwhile. */
 		if (c->leader == NULL && PQntuples(further_database(server.conn, c->database)) == 0)
+		{
+			free(c);
 			continue;
+		}
 		c->next = cluster.next;
 		cluster.next = c;
 	}
