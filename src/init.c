@@ -20,8 +20,10 @@
 #include "base/clusters.h"
 #include "base/database_settings.h"
 #include "base/hold_off.h"
+#include "base/places.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/worker.h"
 #include "config/watch.h"
 #include "convert/snapshot_log.h"
 #include "ddl/bindings/explicit_operators.h"
@@ -52,12 +54,14 @@
 #include "reads/read_consistency.h"
 #include "replicated/closed.h"
 #include "replicated/history.h"
+#include "replicated/server.h"
 #include "replicated/turn.h"
 #include "replicated/watermark.h"
 #include "row_locks/access_method.h"
 #include "row_locks/manager.h"
 #include "sequences/calls.h"
 #include "sequences/counter.h"
+#include "server/standing.h"
 #include "session/doomed.h"
 #include "session/draining.h"
 #include "session/fitness.h"
@@ -132,6 +136,9 @@ static const struct config_enum_entry sequence_options[] = {
 	{"ordered", PAXOS_SEQUENCES_ORDERED, false},
 	{NULL, 0, false}};
 
+/* For the names of the parts of a place in PostgreSQL's index of shared memory, and their alignment. */
+#define PLACE_INDEX_BYTES 16384
+
 /* Never read: it is counted when somebody asks. */
 static int databases_led = 0;
 
@@ -145,7 +152,11 @@ shmem_request(void)
 	RequestAddinShmemSpace(paxos_watchdog_shmem_size());
 	RequestAddinShmemSpace(paxos_hold_off_shmem_size());
 	RequestAddinShmemSpace(paxos_mark_shmem_size());
-	for (int i = 0; i < paxos_n_clusters; i++)
+	paxos_places_shmem_request();
+	paxos_listing_shmem_request();
+	paxos_problems_shmem_request();
+	RequestAddinShmemSpace(paxos_n_places * PLACE_INDEX_BYTES);
+	for (paxos_cluster = 0; paxos_cluster < PaxosAllClusters(); paxos_cluster++)
 	{
 		RequestAddinShmemSpace(paxos_queue_shmem_size());
 		RequestAddinShmemSpace(paxos_change_wait_shmem_size());
@@ -173,6 +184,7 @@ shmem_request(void)
 		RequestAddinShmemSpace(paxos_journal_shmem_size());
 		paxos_replicated_shmem_request();
 	}
+	paxos_cluster = 0;
 }
 
 /*
@@ -220,8 +232,14 @@ attach(void)
 static void
 shmem_startup(void)
 {
-	for (paxos_cluster = paxos_n_clusters - 1; paxos_cluster > 0; paxos_cluster--)
+	LWLockAcquire(AddinShmemInitLock, LW_EXCLUSIVE);
+	paxos_places_shmem_init();
+	paxos_listing_shmem_init();
+	paxos_problems_shmem_init();
+	LWLockRelease(AddinShmemInitLock);
+	for (paxos_cluster = 0; paxos_cluster < PaxosAllClusters(); paxos_cluster++)
 		attach();
+	paxos_cluster = 0;
 	attach();
 }
 
@@ -234,6 +252,11 @@ define_settings(void)
 		"database belongs to a separate cluster.",
 		&paxos_databases, "postgres", PGC_POSTMASTER, 0, NULL, NULL, paxos_show_database);
 	paxos_clusters_read();
+	DefineCustomIntVariable(
+		"paxos.max_databases", "Maximum number of further databases of a replicated server.",
+		"Each takes shared memory from the start, and four background workers once it exists.",
+		&paxos_max_databases, 0, 0, PAXOS_MAX_PLACES, PGC_POSTMASTER, 0, NULL, NULL, NULL);
+	paxos_places_count();
 	DefineCustomIntVariable(
 		"paxos.queue_memory", "Shared memory for commands and results of waiting sessions.",
 		"A command that finds it full waits for room.", &paxos_queue_memory_kb, 64 * 1024, 8 * 1024,
@@ -511,23 +534,12 @@ define_settings(void)
 
 /* Its name says for which database it works if there are several; its type never does. */
 static void
-register_worker(int cluster, const char *type, const char *function)
+register_worker(int cluster, int which)
 {
 	BackgroundWorker worker;
 
-	memset(&worker, 0, sizeof(worker));
-	worker.bgw_flags = BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION;
-	worker.bgw_start_time = BgWorkerStart_RecoveryFinished;
-	worker.bgw_restart_time = 1;
-	worker.bgw_main_arg = Int32GetDatum(cluster);
-	strlcpy(worker.bgw_library_name, "paxos_ext", sizeof(worker.bgw_library_name));
-	strlcpy(worker.bgw_function_name, function, sizeof(worker.bgw_function_name));
-	strlcpy(worker.bgw_type, type, sizeof(worker.bgw_type));
-	if (paxos_n_clusters == 1)
-		strlcpy(worker.bgw_name, type, sizeof(worker.bgw_name));
-	else
-		snprintf(worker.bgw_name, sizeof(worker.bgw_name), "%s of %s", type,
-				 paxos_cluster_database(cluster));
+	paxos_worker_describe(&worker, cluster, which,
+						  paxos_n_clusters > 1 ? paxos_cluster_database(cluster) : NULL);
 	RegisterBackgroundWorker(&worker);
 }
 
@@ -561,13 +573,8 @@ _PG_init(void)
 
 	paxos_clusters_begin(attach);
 
-	/* Where max_worker_processes has room for one of them only, a node that learns is of use
-	 * to whoever reads there; one that only proposes would lead and answer nobody. */
-	for (int i = 0; i < paxos_n_clusters; i++)
-	{
-		register_worker(i, "paxos learner", "paxos_learner_main");
-		register_worker(i, "paxos proposer", "paxos_proposer_main");
-		register_worker(i, "paxos keeper", "paxos_keeper_main");
-		register_worker(i, "paxos notifier", "paxos_notifier_main");
-	}
+	for (int i = 0; i < paxos_n_clusters * PAXOS_WORKERS; i++)
+		register_worker(i / PAXOS_WORKERS, i % PAXOS_WORKERS);
+	if (paxos_n_places > 0)
+		register_worker(PAXOS_ROOT, PAXOS_STEWARD);
 }

@@ -97,6 +97,7 @@
 #include "base/shmem.h"
 #include "base/sql_function.h"
 #include "net/connection.h"
+#include "server/whole.h"
 
 PG_FUNCTION_INFO_V1(paxos_trust_node);
 
@@ -159,7 +160,7 @@ find_files(const PaxosNodeRow *row)
 	char number[16] = "";
 
 	snprintf(numbered, sizeof(numbered), "paxos_ext.node.%u", MyDatabaseId);
-	if (access(numbered, F_OK) == 0 ||
+	if (access(numbered, F_OK) == 0 || PaxosIsFurther(paxos_cluster) ||
 		(paxos_n_clusters > 1 && (!first_line("paxos_ext.node", line, sizeof(line)) ||
 								  strstr(line, paxos_uuid_text(&row->cluster_id)) == NULL)))
 		snprintf(number, sizeof(number), ".%u", MyDatabaseId);
@@ -785,6 +786,7 @@ paxos_trust_node(PG_FUNCTION_ARGS)
 	row.overruled_promised = Max(row.overruled_promised, claims.promised);
 	row.overruled_accepted = Max(row.overruled_accepted, claims.accepted);
 	row.incarnation = Max(row.incarnation, claims.incarnation);
+	(void) paxos_for_all_databases(PAXOS_ALL_TRUST, NULL, NULL);
 	trust_journal(&row, why);
 	if (trusted_in == InvalidSubTransactionId)
 		trusted_in = GetCurrentSubTransactionId();

@@ -106,7 +106,7 @@ paxos_journal_shmem_init(void)
 	bool found;
 
 	journal =
-		ShmemInitStruct(paxos_shmem_name("paxos journal"), paxos_journal_shmem_size(), &found);
+		paxos_shmem_part("paxos journal", paxos_journal_shmem_size(), &found);
 	if (!found)
 		memset(journal, 0, offsetof(Journal, entries));
 }

@@ -42,6 +42,7 @@
 #include "net/connection.h"
 #include "replicated/closed.h"
 #include "replicated/database.h"
+#include "server/whole.h"
 #include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_add_member);
@@ -204,9 +205,8 @@ new_id(const PaxosMemberList *members, bool default_name)
 					errhint("Create a new cluster, and move the data with pg_dump.")));
 }
 
-/* 'replaces': a member that goes in the same change; 0: nobody. */
-static px_node
-add(const char *conninfo, const char *name, bool voter, px_node replaces)
+px_node
+paxos_member_add(const char *conninfo, const char *name, bool voter, px_node replaces)
 {
 	PaxosMemberList members;
 	PaxosMemberList wanted;
@@ -244,6 +244,8 @@ add(const char *conninfo, const char *name, bool voter, px_node replaces)
 	strlcpy(m->name, name != NULL ? name : psprintf("node%u", m->node), sizeof(m->name));
 	paxos_members_check_name(&wanted, NULL, name != NULL ? name : m->name);
 
+	paxos_further_require_room(conninfo, wanted.n + 1);
+
 	/* without the one that goes, which may be the very server that comes */
 	introduce(&wanted, m);
 	wanted.n++;
@@ -258,6 +260,7 @@ add(const char *conninfo, const char *name, bool voter, px_node replaces)
 Datum
 paxos_add_member(PG_FUNCTION_ARGS)
 {
+	paxos_refuse_in_further_database("paxos_add_member()");
 	paxos_members_begin_change("paxos_add_member()");
 	if (PG_ARGISNULL(0) || PG_ARGISNULL(2))
 		ereport(
@@ -265,7 +268,7 @@ paxos_add_member(PG_FUNCTION_ARGS)
 			(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("conninfo and voter must not be null"),
 			 errhint(
 				 "Pass the connection string of the new server, and true or false for voter.")));
-	PG_RETURN_INT32(add(text_to_cstring(PG_GETARG_TEXT_PP(0)),
+	PG_RETURN_INT32(paxos_member_add(text_to_cstring(PG_GETARG_TEXT_PP(0)),
 						PG_ARGISNULL(1) ? NULL : text_to_cstring(PG_GETARG_TEXT_PP(1)),
 						PG_GETARG_BOOL(2), 0));
 }
@@ -370,5 +373,5 @@ paxos_sql_readmit(PG_FUNCTION_ARGS)
 		if (members.m[i].node != old && strcmp(members.m[i].name, name) == 0)
 			name = NULL;
 	}
-	PG_RETURN_INT32(add(conninfo, name, voter, old));
+	PG_RETURN_INT32(paxos_member_add(conninfo, name, voter, old));
 }

@@ -46,6 +46,7 @@
 #include "base/error.h"
 #include "base/hold_off.h"
 #include "base/own_objects.h"
+#include "base/places.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/sleep.h"
@@ -67,9 +68,11 @@
 #include "replicated/closed.h"
 #include "replicated/database.h"
 #include "replicated/own_table.h"
+#include "replicated/server.h"
 #include "roles/replicated.h"
 #include "sequences/ordered_catalog.h"
 #include "sequences/owned_apply.h"
+#include "server/whole.h"
 #include "session/wait.h"
 #include "snapshot/objects.h"
 #include "tables/acl.h"
@@ -307,6 +310,8 @@ clear_tables(Purpose purpose)
 	paxos_own_table_clear(PAXOS_PROGRESS_TABLE);
 	paxos_database_clear();
 	if (purpose != REJOIN)
+		paxos_server_clear();
+	if (purpose != REJOIN)
 	{
 		paxos_replicated_roles_clear();
 		paxos_own_table_clear("setting");
@@ -369,6 +374,12 @@ leave(Purpose purpose)
 	paxos_commit_locally();
 }
 
+void
+paxos_leave_here(bool detach)
+{
+	leave(detach ? DETACH : LEAVE);
+}
+
 static PaxosMembership
 own_membership(void)
 {
@@ -401,6 +412,7 @@ paxos_leave_cluster(PG_FUNCTION_ARGS)
 						errhint("Call paxos_remove_member() on another node first, or "
 								"paxos_leave_cluster(force => true).")));
 	leave(LEAVE);
+	(void) paxos_for_all_databases(PAXOS_ALL_LEAVE, NULL, NULL);
 	PG_RETURN_VOID();
 }
 
@@ -435,6 +447,12 @@ paxos_detach_database(PG_FUNCTION_ARGS)
 		paxos_wait_applied(paxos_wait_read_index());
 	}
 	leave(DETACH);
+	(void) paxos_for_all_databases(PAXOS_ALL_DETACH, NULL, NULL);
+	if (paxos_place_of_database(MyDatabaseId) >= 0)
+	{
+		paxos_own_table_clear("further_database");
+		paxos_place_release(paxos_place_of_database(MyDatabaseId));
+	}
 	PG_RETURN_VOID();
 }
 

@@ -21,6 +21,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "net/connection.h"
+#include "server/whole.h"
 
 PG_FUNCTION_INFO_V1(paxos_remove_member);
 PG_FUNCTION_INFO_V1(paxos_promote_member);
@@ -43,6 +44,22 @@ force_argument(FunctionCallInfo fcinfo, int n)
 	return !PG_ARGISNULL(n) && PG_GETARG_BOOL(n);
 }
 
+static void
+begin_change(const char *function)
+{
+	paxos_refuse_in_further_database(function);
+	paxos_members_begin_change(function);
+}
+
+static Datum
+propose(const PaxosMemberList *before, PaxosMemberList *wanted, bool force)
+{
+	px_slot slot = paxos_members_propose(before, wanted, force);
+
+	paxos_further_await_members();
+	return Int64GetDatum((int64) slot);
+}
+
 /* paxos_remove_member(member text, force boolean DEFAULT false) */
 Datum
 paxos_remove_member(PG_FUNCTION_ARGS)
@@ -51,13 +68,13 @@ paxos_remove_member(PG_FUNCTION_ARGS)
 	PaxosMemberList members;
 	PaxosMember *m;
 
-	paxos_members_begin_change("paxos_remove_member()");
+	begin_change("paxos_remove_member()");
 	paxos_members_now(&before);
 	members = before;
 	m = paxos_members_find(&members, who_argument(fcinfo));
 	memmove(m, m + 1, (&members.m[members.n] - (m + 1)) * sizeof(*m));
 	members.n--;
-	PG_RETURN_INT64((int64) paxos_members_propose(&before, &members, force_argument(fcinfo, 1)));
+	return propose(&before, &members, force_argument(fcinfo, 1));
 }
 
 static Datum
@@ -67,7 +84,7 @@ set_voter(FunctionCallInfo fcinfo, const char *function, bool voter)
 	PaxosMemberList members;
 	PaxosMember *m;
 
-	paxos_members_begin_change(function);
+	begin_change(function);
 	paxos_members_now(&before);
 	members = before;
 	m = paxos_members_find(&members, who_argument(fcinfo));
@@ -75,7 +92,7 @@ set_voter(FunctionCallInfo fcinfo, const char *function, bool voter)
 		PG_RETURN_INT64((int64) members.slot);
 	m->voter = voter;
 	m->joining = false;
-	PG_RETURN_INT64((int64) paxos_members_propose(&before, &members, force_argument(fcinfo, 1)));
+	return propose(&before, &members, force_argument(fcinfo, 1));
 }
 
 /* paxos_promote_member(member text, force boolean DEFAULT false) */
@@ -123,7 +140,7 @@ paxos_alter_member(PG_FUNCTION_ARGS)
 	char *conninfo = NULL;
 	char *name = NULL;
 
-	paxos_members_begin_change("paxos_alter_member()");
+	begin_change("paxos_alter_member()");
 	if (!PG_ARGISNULL(1))
 		conninfo = text_to_cstring(PG_GETARG_TEXT_PP(1));
 	if (!PG_ARGISNULL(2))
@@ -167,7 +184,7 @@ paxos_transfer_leadership(PG_FUNCTION_ARGS)
 	char *version;
 	char *self;
 
-	paxos_members_begin_change("paxos_transfer_leadership()");
+	begin_change("paxos_transfer_leadership()");
 	if (!PG_ARGISNULL(0))
 	{
 		PaxosMemberList members;

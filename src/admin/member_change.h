@@ -37,6 +37,9 @@ extern void paxos_members_check_name(const PaxosMemberList *members, const Paxos
 extern px_slot paxos_members_propose(const PaxosMemberList *before, PaxosMemberList *wanted,
 									 bool force);
 
+/* In admin/add_member.c.  'replaces': a member that goes in the same change; 0: nobody. */
+extern px_node paxos_member_add(const char *conninfo, const char *name, bool voter, px_node replaces);
+
 /* How long a call goes on trying. */
 extern px_usec paxos_change_patience(void);
 

@@ -49,6 +49,7 @@
 #include "base/stand_aside.h"
 #include "base/trial.h"
 #include "replicated/closed.h"
+#include "server/whole.h"
 #include "tables/recorded.h"
 #include "tables/table.h"
 
@@ -226,6 +227,7 @@ paxos_recover_from_majority_loss(PG_FUNCTION_ARGS)
 	if (PG_NARGS() > 1)
 		change_member(&self, text_to_cstring(PG_GETARG_TEXT_PP(1)),
 					  text_to_cstring(PG_GETARG_TEXT_PP(2)));
+	(void) paxos_for_all_databases(PAXOS_ALL_RECOVER, self.conninfo, self.name);
 	record_former_members(row.node_id);
 	cut_log(kept + 1);
 	leap();

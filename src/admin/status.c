@@ -623,6 +623,10 @@ describe_command(StringInfo out, Oid reader, px_bytes bytes)
 		case PAXOS_COMMAND_MISSED:
 			appendStringInfoString(out, "members have missed DDL");
 			break;
+		case PAXOS_COMMAND_SERVER:
+			appendStringInfoString(out, c.u.server.step < PAXOS_SERVER_FENCE ? "databases"
+																			 : "order of roles");
+			break;
 		case PAXOS_COMMAND_ANALYZE:
 			appendStringInfoString(out, "analyze");
 			break;

@@ -295,6 +295,8 @@ paxos_execute_command(px_bytes bytes, px_slot slot, uint32 index, px_node origin
 							   "to %d: install a newer version of paxos_ext here",
 							   bytes.data[0], paxos_protocol_max)));
 	decodes = paxos_command_decode((const char *) bytes.data, bytes.len, &command);
+	if (decodes && (command.after != 0 || command.kind == PAXOS_COMMAND_SERVER))
+		paxos_command_await_other_logs(&command, slot);
 	if (!decodes)
 	{
 		memset(&result, 0, sizeof(result));

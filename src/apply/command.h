@@ -32,6 +32,9 @@ typedef struct PaxosCommandHandler
 /* Each PaxosCommandKind has a row (hooks/commands.c). */
 extern const PaxosCommandHandler paxos_command_handlers[];
 
+/* There too.  Before a command that is ordered with the log of another database. */
+extern void (*const paxos_command_await_other_logs)(const PaxosCommand *command, px_slot slot);
+
 /*
  * One command of an origin batch that is executed.  Its result, encoded and in memory that outlives
  * the commit, is made only when somebody here waits for it ('wanted').  *remembered: something is

@@ -66,6 +66,7 @@ paxos_touched_require_order(const PaxosCommand *command)
 			break;
 		case PAXOS_COMMAND_ANALYZE:
 		case PAXOS_COMMAND_MISSED:
+		case PAXOS_COMMAND_SERVER:
 		case PAXOS_COMMAND_PART: /* kept until its set comes, which names its tables */
 			break;
 	}

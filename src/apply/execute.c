@@ -39,6 +39,7 @@
 #include "core/px_value.h"
 #include "replicated/database.h"
 #include "replicated/request.h"
+#include "replicated/server.h"
 #include "replicated/watermark.h"
 #include "replicated/window.h"
 #include "roles/apply.h"
@@ -130,6 +131,8 @@ apply_batch(const px_batch_view *batch, px_slot slot, uint32 *index, bool carefu
 		{
 			paxos_database_apply_on_witness((const char *) command.bytes.data, command.bytes.len,
 											slot);
+			paxos_server_apply_on_witness((const char *) command.bytes.data, command.bytes.len,
+										  batch->origin);
 			paxos_roles_note_on_witness((const char *) command.bytes.data, command.bytes.len);
 		}
 		*index += batch->n_commands;

@@ -75,6 +75,7 @@ paxos_execute_failed(const PaxosCommand *command, px_slot slot, uint32 index, px
 		case PAXOS_COMMAND_VERIFY:
 		case PAXOS_COMMAND_ANALYZE:
 		case PAXOS_COMMAND_MISSED:
+		case PAXOS_COMMAND_SERVER:
 		case PAXOS_COMMAND_PART:
 			break;
 	}

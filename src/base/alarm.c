@@ -58,6 +58,9 @@ static const struct
 		 "Decide which cluster to keep, because both may accept writes.  Keep clients away from the "
 		 "other, save the rows that only it has, and call paxos_leave_cluster(force => true) on its "
 		 "nodes."},
+	[PAXOS_ALARM_DATABASE] =
+		{"database",
+		 "See the column \"problem\" of paxos.databases, and paxos.alarms in that database."},
 	[PAXOS_ALARM_TWIN] =
 		{"twin", "Stop whichever of the two servers is the copy, and never start it again."},
 	[PAXOS_ALARM_STUCK] =
@@ -141,6 +144,12 @@ static const struct
 		 "\"paxosctl config show\" gives the reason.  Remove it and reload the configuration, or set another value."},
 	[PAXOS_ALARM_DRAINING] = {"draining", "Restart the server, or call paxos_undrain()."},
 };
+
+const char *
+paxos_alarm_name(PaxosAlarmKind kind)
+{
+	return kinds[kind].name;
+}
 
 const char *
 paxos_alarm_hint(PaxosAlarmKind kind)

@@ -29,6 +29,8 @@ extern bool paxos_alarm_stands(PaxosAlarmKind kind);
 /* The highest subject of a kind that stands; 0: none does. */
 extern px_slot paxos_alarm_highest(PaxosAlarmKind kind);
 
+extern const char *paxos_alarm_name(PaxosAlarmKind kind);
+
 /* What to do about it, a sentence. */
 extern const char *paxos_alarm_hint(PaxosAlarmKind kind);
 

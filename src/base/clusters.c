@@ -18,25 +18,31 @@
  * In a database that has none the variables are those of the first, as on a server with one cluster:
  * the functions find out that they are in the wrong place (base/require.c).
  *
- * State: which cluster this process works for.  The list is made in the postmaster and never changes.
+ * State: which cluster this process works for.  The list is made in the postmaster and never changes.  Further databases
+ * are not in it, but have places (base/places.c).
  */
 #include "postgres.h"
 
 #include "access/xact.h"
 #include "commands/dbcommands.h"
 #include "miscadmin.h"
+#include "storage/ipc.h"
+#include "storage/shmem.h"
 #include "utils/memutils.h"
 
 #include "base/clusters.h"
+#include "base/places.h"
 #include "base/settings.h"
 
 int paxos_n_clusters = 1;
+int paxos_n_places = 0;
 int paxos_cluster = 0;
 
 static char *databases[PAXOS_MAX_CLUSTERS] = {"postgres"};
 static void (*attach_shmem)(void) = NULL;
 static bool chosen = false;
 static bool has_cluster = false;
+static bool lays_out_anew = false;
 
 /* ---- the list ---- */
 
@@ -71,7 +77,7 @@ paxos_next_item(char **text)
 }
 
 int
-paxos_cluster_find(const char *database)
+paxos_cluster_named(const char *database)
 {
 	for (int i = 0; i < paxos_n_clusters && database != NULL; i++)
 	{
@@ -81,10 +87,22 @@ paxos_cluster_find(const char *database)
 	return -1;
 }
 
+int
+paxos_cluster_find(const char *database)
+{
+	int cluster = paxos_cluster_named(database);
+
+	return cluster >= 0 || database == NULL ? cluster : paxos_place_named(database);
+}
+
 char *
 paxos_cluster_database(int cluster)
 {
-	return databases[cluster];
+	PaxosPlace place;
+
+	if (!PaxosIsFurther(cluster))
+		return databases[cluster];
+	return pstrdup(paxos_place_get(cluster, &place) ? NameStr(place.name) : "");
 }
 
 char *
@@ -111,16 +129,74 @@ paxos_shmem_name(const char *part)
 	return paxos_cluster == 0 ? part : psprintf("%s %d", part, paxos_cluster + 1);
 }
 
+void *
+paxos_shmem_part(const char *part, Size size, bool *found)
+{
+	void *memory = ShmemInitStruct(paxos_shmem_name(part), size, found);
+
+	if (lays_out_anew)
+	{
+		memset(memory, 0, size);
+		*found = false;
+	}
+	return memory;
+}
+
+void *
+paxos_shmem_part_of_root(const char *part, Size size, bool *found)
+{
+	return PaxosIsFurther(paxos_cluster) ? ShmemInitStruct(part, size, found)
+										 : paxos_shmem_part(part, size, found);
+}
+
 void
-paxos_cluster_use(int cluster)
+paxos_cluster_lay_out_anew(int cluster)
+{
+	int own = paxos_cluster;
+
+	/* After an error, this process would be working for the wrong cluster. */
+	ExitOnAnyError = true;
+	HOLD_INTERRUPTS();
+	paxos_cluster = cluster;
+	lays_out_anew = true;
+	attach_shmem();
+	lays_out_anew = false;
+	paxos_cluster = own;
+	attach_shmem();
+	RESUME_INTERRUPTS();
+	ExitOnAnyError = false;
+}
+
+/* False: the place has been released since it was found. */
+static bool
+use(int cluster, const char *database)
 {
 	chosen = true;
 	has_cluster = cluster >= 0;
 	if (cluster == paxos_cluster || cluster < 0)
-		return;
+		return has_cluster;
+	if (PaxosIsFurther(cluster) && !paxos_place_attach(cluster, database))
+		return has_cluster = false;
 	paxos_cluster = cluster;
-	paxos_database = databases[cluster];
+	paxos_database = MemoryContextStrdup(TopMemoryContext, paxos_cluster_database(cluster));
 	attach_shmem();
+	return true;
+}
+
+void
+paxos_cluster_use(int cluster)
+{
+	if (!use(cluster, NULL) && cluster >= 0)
+		proc_exit(0);
+	paxos_place_check_worker();
+}
+
+int
+paxos_cluster_use_database(const char *database)
+{
+	if (!chosen)
+		(void) use(paxos_cluster_find(database), database);
+	return has_cluster ? paxos_cluster : -1;
 }
 
 /* No catalog may be looked at in a failed transaction. */
@@ -129,7 +205,7 @@ paxos_cluster_choose(void)
 {
 	if (chosen || !IsTransactionState() || !OidIsValid(MyDatabaseId))
 		return;
-	paxos_cluster_use(paxos_cluster_find(get_database_name(MyDatabaseId)));
+	(void) paxos_cluster_use_database(get_database_name(MyDatabaseId));
 }
 
 const char *

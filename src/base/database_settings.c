@@ -18,6 +18,7 @@
 #include "base/clusters.h"
 #include "base/database_settings.h"
 #include "base/settings.h"
+#include "base/shmem.h"
 
 #define HIGHEST_PRIORITY 100
 #define VALUE_BYTES 32
@@ -66,7 +67,7 @@ check(const char *text, bool (*valid)(const char *))
 
 		if (value == NULL || !valid(value))
 			return false;
-		if (paxos_cluster_find(item) >= 0)
+		if (paxos_cluster_named(item) >= 0)
 			continue;
 		GUC_check_errdetail("Database \"%s\" is not in paxos.database.", item);
 		return false;
@@ -81,6 +82,7 @@ check(const char *text, bool (*valid)(const char *))
 static void
 look_up(const char *text, char *value, Size size)
 {
+	int cluster = PaxosIsFurther(paxos_cluster) ? PAXOS_ROOT : paxos_cluster;
 	char *copy;
 	char *rest;
 	char *item;
@@ -96,7 +98,7 @@ look_up(const char *text, char *value, Size size)
 	{
 		char *of_item = value_of(item);
 
-		if (of_item != NULL && paxos_cluster_find(item) == paxos_cluster)
+		if (of_item != NULL && paxos_cluster_named(item) == cluster)
 			strlcpy(value, of_item, size);
 	}
 	pfree(copy);
@@ -130,6 +132,9 @@ paxos_leader_priority(void)
 	char value[VALUE_BYTES];
 	int n = 0;
 
+	/* A further database is led where its root is. */
+	if (PaxosIsFurther(paxos_cluster))
+		return paxos_shared_of(PAXOS_ROOT)->role == PX_LEADER ? HIGHEST_PRIORITY : 0;
 	look_up(paxos_leader_priorities, value, sizeof(value));
 	return parse_int(value, &n, 0, NULL) ? n : 0;
 }

@@ -25,6 +25,7 @@
 #include "base/error.h"
 #include "base/hold_off.h"
 #include "base/once.h"
+#include "base/places.h"
 #include "base/shmem.h"
 #include "base/sleep.h"
 
@@ -171,6 +172,8 @@ paxos_workers_hold_off(int cluster, bool hold)
 				end_worker(paxos_lock_of(cluster, PAXOS_LWLOCK_KEEPER), &shared->keeper_procno);
 			there |=
 				end_worker(paxos_lock_of(cluster, PAXOS_LWLOCK_LEARNER), &shared->notifier_procno);
+			there |=
+				end_worker(paxos_lock_of(cluster, PAXOS_LWLOCK_LEARNER), &shared->steward_procno);
 			there |= end_peers(cluster);
 			if (!there)
 				break;
@@ -230,6 +233,7 @@ paxos_wait_while_held_off(void)
 		LWLockAcquire(paxos_identity_lock, LW_SHARED);
 		held = paxos_shared->hold_off;
 		LWLockRelease(paxos_identity_lock);
+		paxos_place_check_worker();
 		if (!held)
 			return;
 		PAXOS_SLEEP(100L, "PaxosHeldOff");

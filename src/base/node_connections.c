@@ -7,6 +7,8 @@
  * cluster that is the operator's own affair.  A further one, for which there is no room left in that
  * quarter, would take it from the others, and is not formed.
  *
+ * A server with places for further databases lets them have half.
+ *
  * No state.
  */
 #include "postgres.h"
@@ -16,9 +18,11 @@
 
 #include "base/clusters.h"
 #include "base/node_connections.h"
+#include "base/places.h"
 #include "base/shmem.h"
 
-#define MOST (MaxConnections / 4)
+#define SHARE (paxos_n_places > 0 ? 2 : 4)
+#define MOST (MaxConnections / SHARE)
 
 /*
  * Of each other member a stream, one for forwarding and one for fetching or the mailbox, and our own stream.  Those that
@@ -42,8 +46,12 @@ paxos_node_connections(int cluster, bool *known)
 	PaxosShared *shared = paxos_shared_of(cluster);
 	LWLock *lock = paxos_lock_of(cluster, PAXOS_LWLOCK_IDENTITY);
 	PaxosMembership membership;
+	PaxosPlace place;
 	int members;
 
+	/* It has the members of its root, or is about to. */
+	if (PaxosIsFurther(cluster))
+		return paxos_place_get(cluster, &place) ? paxos_node_connections(PAXOS_ROOT, known) : 0;
 	LWLockAcquire(lock, LW_SHARED);
 	membership = shared->membership;
 	members = shared->config.n_members;
@@ -62,9 +70,15 @@ paxos_all_node_connections(bool *known)
 {
 	int n = 0;
 
-	for (int i = 0; i < paxos_n_clusters; i++)
+	for (int i = 0; i < PaxosAllClusters(); i++)
 		n += paxos_node_connections(i, known);
 	return Min(n, MOST);
+}
+
+int
+paxos_clusters_with_connections(int members)
+{
+	return MOST / Max(wanted(members), 1);
 }
 
 void

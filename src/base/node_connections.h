@@ -12,4 +12,7 @@ extern int paxos_all_node_connections(bool *known);
 /* Error 53300 if there are too few for this process's cluster, with so many members, beside the others. */
 extern void paxos_require_node_connections(int members);
 
+/* For how many clusters of that size there are enough. */
+extern int paxos_clusters_with_connections(int members);
+
 #endif /* PAXOS_BASE_NODE_CONNECTIONS_H */

@@ -15,6 +15,7 @@
 
 char *paxos_databases = "postgres";
 char *paxos_database = "postgres";
+int paxos_max_databases = 0;
 int paxos_queue_memory_kb = 64 * 1024;
 int paxos_heartbeat_interval_ms = 100;
 int paxos_election_timeout_ms = 1000;

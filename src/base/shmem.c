@@ -52,7 +52,7 @@ LWLock *paxos_journal_lock = NULL;
 #define PAXOS_TRANCHE "paxos"
 #define START_LOOK_MS 10L
 
-static PaxosShared *shared_of[PAXOS_MAX_CLUSTERS];
+static PaxosShared *shared_of[PAXOS_MAX_ALL_CLUSTERS];
 static LWLockPadded *locks;
 
 static void init_histogram(PaxosHistogram *h);
@@ -60,8 +60,8 @@ static void init_histogram(PaxosHistogram *h);
 void
 paxos_shmem_request(void)
 {
-	RequestAddinShmemSpace(mul_size(MAXALIGN(sizeof(PaxosShared)), paxos_n_clusters));
-	RequestNamedLWLockTranche(PAXOS_TRANCHE, PAXOS_N_LWLOCKS * paxos_n_clusters);
+	RequestAddinShmemSpace(mul_size(MAXALIGN(sizeof(PaxosShared)), PaxosAllClusters()));
+	RequestNamedLWLockTranche(PAXOS_TRANCHE, PAXOS_N_LWLOCKS * PaxosAllClusters());
 }
 
 PaxosShared *
@@ -95,7 +95,7 @@ paxos_shmem_startup(void)
 	paxos_journal_lock = paxos_lock_of(paxos_cluster, PAXOS_LWLOCK_JOURNAL);
 
 	paxos_shared =
-		ShmemInitStruct(paxos_shmem_name("paxos shared state"), sizeof(PaxosShared), &found);
+		paxos_shmem_part("paxos shared state", sizeof(PaxosShared), &found);
 	shared_of[paxos_cluster] = paxos_shared;
 	if (!found)
 	{
@@ -108,6 +108,8 @@ paxos_shmem_startup(void)
 		s->learner_procno = -1;
 		s->keeper_procno = -1;
 		s->notifier_procno = -1;
+		s->steward_procno = -1;
+		pg_atomic_init_u64(&s->defined_at, 0);
 		pg_atomic_init_u32(&s->proposer_gathers, 0);
 		pg_atomic_init_u32(&s->learner_gathers, 0);
 		pg_atomic_init_u32(&s->learner_reads, 0);
@@ -127,8 +129,8 @@ paxos_shmem_startup(void)
 			!pg_strong_random(s->secret, sizeof(s->secret)))
 			ereport(FATAL,
 					(errcode(ERRCODE_INTERNAL_ERROR), errmsg("could not generate random values")));
-		if (paxos_cluster + 1 < paxos_n_clusters) /* they are initialized from the last one down */
-			memcpy(s->secret, shared_of[paxos_cluster + 1]->secret, sizeof(s->secret));
+		if (paxos_cluster > 0)
+			memcpy(s->secret, shared_of[0]->secret, sizeof(s->secret));
 		s->instance = s->instance >> 2 | 1; /* travels as a bigint, and 0 is none */
 		pg_atomic_init_u64(&s->accept_busy_since_us, 0);
 		pg_atomic_init_u64(&s->lock_holder_pid, 0);
@@ -304,6 +306,13 @@ paxos_wake_learner(void)
 {
 	if (paxos_shared != NULL)
 		wake(*(volatile int *) &paxos_shared->learner_procno);
+}
+
+void
+paxos_wake_steward(void)
+{
+	if (paxos_shared != NULL)
+		wake(*(volatile int *) &shared_of[PAXOS_ROOT]->steward_procno);
 }
 
 void

@@ -71,7 +71,8 @@ typedef enum PaxosAlarmKind
 	PAXOS_ALARM_CERTIFICATE,
 	PAXOS_ALARM_SETTING,
 	PAXOS_ALARM_EXTENSION_TABLES,
-	PAXOS_ALARM_NOT_NULL
+	PAXOS_ALARM_NOT_NULL,
+	PAXOS_ALARM_DATABASE
 } PaxosAlarmKind;
 
 /* The library that orders text, beside the one the indexes were built with. */
@@ -409,6 +410,15 @@ typedef struct PaxosShared
 	int notifier_procno;
 	bool notifier_seen;
 
+	/* learner_lock, of the root: the process that looks after further databases (server/steward.c); -1: not running */
+	int steward_procno;
+
+	/* No role that is visible here has been changed after this slot, which is chosen (roles/order.c). */
+	pg_atomic_uint64 defined_at;
+
+	/* On a replicated server: a session of another database has changed this one's owner or privileges on this node. */
+	bool privileges_changed;
+
 	/* What the proposer asks of the learner (PX_DO_FETCH), learner_lock. */
 	px_slot fetch_to;
 	px_node fetch_from;
@@ -558,6 +568,7 @@ extern void paxos_wake_proposer(void);
 extern void paxos_wake_learner(void);
 extern void paxos_wake_keeper(void);
 extern void paxos_wake_notifier(void);
+extern void paxos_wake_steward(void);
 
 /*
  * The same, because commands have been queued: not while the proposer gathers

@@ -52,6 +52,26 @@ name_database(void *arg)
 	errcontext("%s of database \"%s\"", MyBgworkerEntry->bgw_type, paxos_database);
 }
 
+/* Where max_worker_processes has room for one of them only, a node that learns is of use
+ * to whoever reads there; one that only proposes would lead and answer nobody. */
+void
+paxos_worker_describe(BackgroundWorker *worker, int cluster, int which, const char *database)
+{
+	static const char *const kinds[] = {"learner", "proposer", "keeper", "notifier",
+										[PAXOS_STEWARD] = "steward"};
+
+	*worker = (BackgroundWorker){.bgw_flags =
+									 BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,
+								 .bgw_start_time = BgWorkerStart_RecoveryFinished,
+								 .bgw_restart_time = 1,
+								 .bgw_library_name = PAXOS_EXTENSION,
+								 .bgw_main_arg = Int32GetDatum(cluster)};
+	snprintf(worker->bgw_function_name, BGW_MAXLEN, "paxos_%s_main", kinds[which]);
+	snprintf(worker->bgw_type, BGW_MAXLEN, "paxos %s", kinds[which]);
+	snprintf(worker->bgw_name, BGW_MAXLEN, "paxos %s%s%s", kinds[which],
+			 database != NULL ? " of " : "", database != NULL ? database : "");
+}
+
 void
 paxos_worker_report_user(void)
 {
@@ -87,7 +107,7 @@ paxos_worker_begin(pqsigfunc on_reload, pqsigfunc on_end, LWLock *lock, int *pro
 {
 	static ErrorContextCallback whose = {.callback = name_database};
 
-	if (paxos_n_clusters > 1)
+	if (paxos_n_clusters > 1 || PaxosIsFurther(paxos_cluster))
 	{
 		whose.previous = error_context_stack;
 		error_context_stack = &whose;

@@ -5,7 +5,13 @@
 #ifndef PAXOS_BASE_WORKER_H
 #define PAXOS_BASE_WORKER_H
 
+#include "postmaster/bgworker.h"
 #include "storage/lwlock.h"
+
+/* One of the PAXOS_WORKERS of a cluster, or the steward.  'database' is for its name, and may be NULL. */
+#define PAXOS_STEWARD 4
+extern void paxos_worker_describe(BackgroundWorker *worker, int cluster, int which,
+								  const char *database);
 
 /*
  * Returns when the process is connected to the database, with settings that nobody can break.

@@ -18,6 +18,8 @@
  *	verify:		i64 table id
  *	analyze:	u16 count * (str schema | str table)
  *	missed:		u64 slot | u8 count * (u16 node | u8 announced)
+ *	server:		u8 step | i64 number | str name | str options | u8 template | i32 limit | u8 room
+ *				| u8 count * (i64 number | u64 stamp)
  *	set:		u64 base | u64 snapshot | u64 number of its parts | u32 how many
  *				| tables | for each of the five holds: u32 count * u64 key | rows
  *				| since format 3: [u32 first part with its rows | u32 first with steps | u32 last
@@ -45,6 +47,8 @@
 #include "lib/stringinfo.h"
 #include "utils/memutils.h"
 
+#include "base/clusters.h"
+#include "base/places.h"
 #include "base/version.h"
 #include "command/bytes.h"
 #include "command/command.h"
@@ -55,6 +59,7 @@
 #define HEADER_LEASE 0x02
 #define HEADER_FRAGMENT 0x04
 #define HEADER_AS_OF 0x08
+#define HEADER_AFTER 0x40
 
 #define KEYED_AS_RECORD 0x80
 #define ROW_FATE_SHIFT 6  /* from version 4 on, the fate is in the top bits of PaxosSetRow.what */
@@ -502,6 +507,32 @@ put_missed(StringInfo buf, const PaxosMissedOp *op)
 	}
 }
 
+static void
+put_server(StringInfo buf, const PaxosServerOp *op)
+{
+	paxos_put_uint(buf, op->step, 1);
+	paxos_put_uint(buf, (uint64) op->number, 8);
+	paxos_put_string(buf, op->name != NULL ? op->name : "");
+	paxos_put_string(buf, op->options != NULL ? op->options : "");
+	paxos_put_uint(buf, op->is_template, 1);
+	paxos_put_uint(buf, (uint32) op->connection_limit, 4);
+	paxos_put_uint(buf, op->room, 1);
+	paxos_put_uint(buf, op->n_awaited, 1);
+	for (int i = 0; i < 2 * op->n_awaited; i++)
+		paxos_put_uint(buf, op->awaited[i], 8);
+}
+
+/* Definitions of a further database name roles, which its root's log makes (roles/order.c). */
+static uint64
+stamp_for(const PaxosCommand *command)
+{
+	return PaxosIsFurther(paxos_cluster) &&
+				   (command->kind == PAXOS_COMMAND_DDL ||
+					(command->kind == PAXOS_COMMAND_SET && PaxosSetDefines(&command->u.set)))
+			   ? paxos_stamp_of_roles()
+			   : 0;
+}
+
 char *
 paxos_command_encode(const PaxosCommand *command, Size *len)
 {
@@ -510,6 +541,7 @@ paxos_command_encode(const PaxosCommand *command, Size *len)
 	bool has_lease = command->lease != 0;
 	bool has_as_of = command->as_of != 0 && version >= PAXOS_VERSION_1_4;
 	bool is_fragment = command->kind == PAXOS_COMMAND_PART && command->u.part.fragment != NULL;
+	uint64 after = version >= PAXOS_VERSION_1_4 ? stamp_for(command) : 0;
 
 	initStringInfo(&buf);
 	paxos_put_uint(&buf, version, 1);
@@ -517,7 +549,7 @@ paxos_command_encode(const PaxosCommand *command, Size *len)
 	paxos_put_uint(&buf,
 				   (command->has_request_id ? HEADER_REQUEST_ID : 0) |
 					   (has_lease ? HEADER_LEASE : 0) | (is_fragment ? HEADER_FRAGMENT : 0) |
-					   (has_as_of ? HEADER_AS_OF : 0),
+					   (has_as_of ? HEADER_AS_OF : 0) | (after != 0 ? HEADER_AFTER : 0),
 				   1);
 	if (command->has_request_id)
 	{
@@ -528,6 +560,8 @@ paxos_command_encode(const PaxosCommand *command, Size *len)
 		paxos_put_uint(&buf, (uint64) command->lease, 8);
 	if (has_as_of)
 		paxos_put_uint(&buf, command->as_of, 8);
+	if (after != 0)
+		paxos_put_uint(&buf, after, 8);
 
 	switch (command->kind)
 	{
@@ -553,6 +587,9 @@ paxos_command_encode(const PaxosCommand *command, Size *len)
 			break;
 		case PAXOS_COMMAND_MISSED:
 			put_missed(&buf, &command->u.missed);
+			break;
+		case PAXOS_COMMAND_SERVER:
+			put_server(&buf, &command->u.server);
 			break;
 		case PAXOS_COMMAND_SET:
 			put_set(&buf, &command->u.set);
@@ -698,6 +735,25 @@ get_missed(PaxosReader *r, PaxosMissedOp *op)
 		op->members[i] = (PaxosMissingMember){node, announced != 0};
 		r->bad |= announced > 1;
 	}
+}
+
+static void
+get_server(PaxosReader *r, PaxosServerOp *op)
+{
+	op->step = (PaxosServerStep) paxos_get_uint(r, 1);
+	op->number = (int64) paxos_get_uint(r, 8);
+	op->name = paxos_get_string_required(r);
+	op->options = paxos_get_string_required(r);
+	op->is_template = paxos_get_uint(r, 1) != 0;
+	op->connection_limit = (int32) paxos_get_uint(r, 4);
+	op->room = (int) paxos_get_uint(r, 1);
+	op->n_awaited = paxos_get_count(r, 1, 8 + 8);
+	op->awaited = palloc0(sizeof(uint64) * (2 * op->n_awaited + 1));
+	for (int i = 0; i < 2 * op->n_awaited && !r->bad; i++)
+		op->awaited[i] = paxos_get_uint(r, 8);
+	r->bad = r->bad || r->version < PAXOS_VERSION_1_4 || op->step < PAXOS_SERVER_BEGIN ||
+			 op->step > PAXOS_SERVER_RELEASE || strlen(op->name) >= NAMEDATALEN ||
+			 (op->step != PAXOS_SERVER_BEGIN && op->number <= 0) || op->room > PAXOS_MAX_PLACES;
 }
 
 static void
@@ -1096,7 +1152,7 @@ paxos_command_decode(const char *bytes, Size len, PaxosCommand *command)
 	if (version >= PAXOS_VERSION_1_2)
 		known_flags |= HEADER_LEASE | (kind == PAXOS_COMMAND_PART ? HEADER_FRAGMENT : 0);
 	if (version >= PAXOS_VERSION_1_4)
-		known_flags |= HEADER_AS_OF;
+		known_flags |= HEADER_AS_OF | HEADER_AFTER;
 	if (r.bad || (flags & ~known_flags) != 0)
 		return false;
 	if ((flags & HEADER_REQUEST_ID) != 0)
@@ -1121,6 +1177,8 @@ paxos_command_decode(const char *bytes, Size len, PaxosCommand *command)
 		if (command->as_of == 0)
 			return false;
 	}
+	if ((flags & HEADER_AFTER) != 0)
+		command->after = paxos_get_uint(&r, 8);
 
 	switch (kind)
 	{
@@ -1157,6 +1215,10 @@ paxos_command_decode(const char *bytes, Size len, PaxosCommand *command)
 		case PAXOS_COMMAND_MISSED:
 			command->kind = PAXOS_COMMAND_MISSED;
 			get_missed(&r, &command->u.missed);
+			break;
+		case PAXOS_COMMAND_SERVER:
+			command->kind = PAXOS_COMMAND_SERVER;
+			get_server(&r, &command->u.server);
 			break;
 		case PAXOS_COMMAND_SET:
 			if (version < PAXOS_VERSION_SETS)

@@ -28,7 +28,8 @@ typedef enum PaxosCommandKind
 	PAXOS_COMMAND_TXN = 6,
 	PAXOS_COMMAND_PART = 7,
 	PAXOS_COMMAND_ANALYZE = 8, /* from version 5 on */
-	PAXOS_COMMAND_MISSED = 9   /* from version 6 on */
+	PAXOS_COMMAND_MISSED = 9,  /* from version 6 on */
+	PAXOS_COMMAND_SERVER = 16  /* the same */
 } PaxosCommandKind;
 
 static inline bool
@@ -322,6 +323,35 @@ typedef struct PaxosMissedOp
 	PaxosMissingMember *members;
 } PaxosMissedOp;
 
+/* replicated/server.c has what each does. */
+typedef enum PaxosServerStep
+{
+	PAXOS_SERVER_BEGIN = 1,
+	PAXOS_SERVER_CREATE,
+	PAXOS_SERVER_CONVERT,
+	PAXOS_SERVER_READY,
+	PAXOS_SERVER_ALTER,
+	PAXOS_SERVER_ABANDON,
+	PAXOS_SERVER_DROP,
+	PAXOS_SERVER_FENCE,
+	PAXOS_SERVER_ORDER,
+	PAXOS_SERVER_RELEASE
+} PaxosServerStep;
+
+/* A change of the databases of a replicated server, or of the order of its roles (protocol.md, "Further databases"). */
+typedef struct PaxosServerOp
+{
+	PaxosServerStep step;
+	int64 number; /* of the database; from FENCE on, the epoch */
+	const char *name;
+	const char *options;
+	bool is_template;
+	int32 connection_limit;
+	int room;        /* CREATE, CONVERT: for so many databases */
+	int n_awaited;   /* ORDER */
+	uint64 *awaited; /* the number of a database and a stamp of its log, in turn */
+} PaxosServerOp;
+
 /*
  * How a transaction holds a row: the first four are PostgreSQL's row locks, in their
  * order (LockTupleMode), a change among them.  READ is what a serializable
@@ -512,6 +542,7 @@ typedef struct PaxosCommand
 	uint64 request_retention_us; /* in log time, from the origin's setting */
 	int64 lease;                 /* unless 0: no effect if this row of paxos.session has ended */
 	px_slot as_of; /* unless 0, from version 6 on: no effect if the origin has missed DDL since */
+	uint64 after;  /* when decoded, unless 0: a stamp of the root's log that must be applied first */
 	union
 	{
 		PaxosKeyedOp keyed;
@@ -523,6 +554,7 @@ typedef struct PaxosCommand
 		PaxosSetPart part;
 		PaxosAnalyzeOp analyze;
 		PaxosMissedOp missed;
+		PaxosServerOp server;
 	} u;
 } PaxosCommand;
 

@@ -165,7 +165,7 @@ paxos_sql_server_facts(PG_FUNCTION_ARGS)
 	if (file != NULL)
 		FreeFile(file);
 	values[0] = Int32GetDatum(paxos_all_node_connections(&known));
-	values[1] = Int32GetDatum(PAXOS_WORKERS * paxos_n_clusters);
+	values[1] = Int32GetDatum(PAXOS_WORKERS * PaxosAllClusters() + 2 * (paxos_n_places > 0));
 	values[2] = Int64GetDatum((int64) sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE));
 	values[3] = CStringGetTextDatum(line != NULL ? line : ""); /* bytea: any encoding */
 	return paxos_result_row(fcinfo, values, nulls);

@@ -70,7 +70,7 @@ paxos_config_shmem_init(void)
 {
 	bool found;
 
-	digests = ShmemInitStruct(paxos_shmem_name("paxos settings"), sizeof(Digests), &found);
+	digests = paxos_shmem_part("paxos settings", sizeof(Digests), &found);
 	if (found)
 		return;
 	pg_atomic_init_u64(&digests->own, 0);
@@ -107,7 +107,7 @@ paxos_adopts_settings(void)
 {
 	const char *stage = GetConfigOption(STAGE_SETTING, true, false);
 
-	return paxos_member_here() && (stage == NULL || stage[0] == '\0') &&
+	return !PaxosIsFurther(paxos_cluster) && paxos_member_here() && (stage == NULL || stage[0] == '\0') &&
 		   OidIsValid(paxos_internal_relid(PAXOS_SETTING_TABLE));
 }
 

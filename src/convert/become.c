@@ -594,7 +594,7 @@ mark(Becoming *b)
 	MemoryContext old = MemoryContextSwitchTo(b->cxt);
 	bool nested;
 
-	b->roles = paxos_replicated_roles(NULL);
+	b->roles = paxos_roles_for_digest(NULL);
 	AcceptInvalidationMessages();
 	op->kind = PAXOS_DDL_CREATE_TABLE;
 	op->flags = PAXOS_DDL_ROWS;

@@ -39,6 +39,7 @@
 #include "large_objects/capture.h"
 #include "logical/subscription_ddl.h"
 #include "replicated/database.h"
+#include "replicated/server.h"
 #include "roles/origin.h"
 #include "sequences/mode.h"
 
@@ -286,6 +287,10 @@ Datum
 paxos_unreplicate_database(PG_FUNCTION_ARGS)
 {
 	begin_call("paxos_unreplicate_database()");
+	if (paxos_server_is_whole())
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("cannot stop replicating one database of a replicated server"),
+						errhint("paxos_detach_database() makes all databases of a server local.")));
 	set_replicated(false, paxos_database_command(false));
 	PG_RETURN_VOID();
 }

@@ -85,7 +85,7 @@ paxos_wait_exchange_shmem_init(void)
 {
 	bool found;
 
-	exchange = ShmemInitStruct(paxos_shmem_name("paxos wait reports"), sizeof(Exchange), &found);
+	exchange = paxos_shmem_part("paxos wait reports", sizeof(Exchange), &found);
 	exchange_lock = paxos_lock_of(paxos_cluster, PAXOS_LWLOCK_DEADLOCKS);
 	if (found)
 		return;

@@ -20,12 +20,14 @@
 
 #include "access/xlog.h"
 #include "catalog/pg_authid.h"
+#include "commands/dbcommands.h"
 #include "miscadmin.h"
 #include "storage/ipc.h"
 #include "utils/acl.h"
 
 #include "base/clusters.h"
 #include "base/own_objects.h"
+#include "base/places.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/sleep.h"
@@ -33,6 +35,7 @@
 #include "guard/reserve.h"
 #include "net/connection.h"
 #include "replicated/closed.h"
+#include "replicated/server.h"
 #include "session/wait.h"
 
 #define START_POLL_MS 10
@@ -49,6 +52,7 @@ bool paxos_refuse_superusers = false;
 static pg_atomic_uint64 *mark = NULL;          /* of a client's database, if that has a cluster */
 static uint64 known_open = PAXOS_MARK_UNKNOWN; /* a value of it that needs no further look */
 static bool is_logging_in = false;
+static bool is_further = false; /* its database has a place (base/places.c) */
 
 static bool
 claims_to_be_ours(void)
@@ -61,7 +65,7 @@ static Access
 access_of(Oid role)
 {
 	bool is_local = MyProcPort->raddr.addr.ss_family == AF_UNIX;
-	bool only_ours = paxos_refuse_superusers && !is_local && !claims_to_be_ours();
+	bool only_ours = (is_further || (paxos_refuse_superusers && !is_local)) && !claims_to_be_ours();
 
 	if (superuser_arg(role))
 		return only_ours ? REFUSED : OPERATES;
@@ -97,16 +101,55 @@ await_mark(void)
 	}
 }
 
+/* Indexes of shared catalogs can be used during authentication. */
+static bool
+database_exists(const char *name)
+{
+	return OidIsValid(get_database_oid(name, true));
+}
+
+static void
+refuse_unfinished(const char *name)
+{
+	ereport(FATAL, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
+					errmsg("database \"%s\" is being created or dropped on this server", name),
+					errhint("Connect to another node.")));
+}
+
+/* No client sees a further database before it is ready.  And "does not exist" would keep it from trying its next host. */
+static void
+check_place(const Port *port, int cluster, int status)
+{
+	PaxosListing listing;
+	PaxosPlace place;
+	Oid role = status == STATUS_OK ? get_role_oid(port->user_name, true) : InvalidOid;
+
+	is_further = paxos_place_get(cluster, &place);
+	if (paxos_n_places == 0 || RecoveryInProgress() || IsBinaryUpgrade ||
+		(is_further ? place.ready
+					: cluster >= 0 || !paxos_listing_copy(&listing) ||
+						  paxos_listed(&listing, 0, port->database_name) == NULL))
+		return;
+
+	/* A local database that has the name of a replicated one is open to those who can move it away. */
+	if (OidIsValid(role) ? !(is_further ? access_of(role) == OPERATES
+										: superuser_arg(role) && database_exists(port->database_name))
+						 : !claims_to_be_ours())
+		refuse_unfinished(port->database_name);
+}
+
 /* Roles come with the data, so a client that fails to authenticate must try its next host, too. */
 void
 paxos_admission_at_login(const Port *port, int status)
 {
-	int cluster = paxos_cluster_find(port->database_name);
+	int cluster;
 	Oid role;
 
 	if (status == STATUS_EOF || port->database_name[0] == '\0')
 		return;
 	is_logging_in = true;
+	cluster = paxos_cluster_use_database(port->database_name);
+	check_place(port, cluster, status);
 	if (cluster >= 0)
 		mark = paxos_mark_of(cluster);
 	if (!paxos_closed_setting && (mark == NULL || pg_atomic_read_u64(mark) > PAXOS_MARK_CLOSED))
@@ -127,6 +170,11 @@ static void
 finish_login(void)
 {
 	is_logging_in = false;
+
+	/* The database of that name can have got or lost its place since the authentication. */
+	if (paxos_cluster_named(MyProcPort->database_name) < 0 && !RecoveryInProgress() &&
+		paxos_place_of_database(MyDatabaseId) != (is_further ? paxos_cluster : -1))
+		refuse_unfinished(MyProcPort->database_name);
 	if (mark != NULL)
 		paxos_mark_load();
 	if (paxos_closed_setting && access_of(GetAuthenticatedUserId()) == REFUSED)

@@ -51,7 +51,7 @@ paxos_drain_clients_shmem_init(void)
 {
 	bool found;
 
-	marks = ShmemInitStruct(paxos_shmem_name("paxos drain clients"),
+	marks = paxos_shmem_part_of_root("paxos drain clients",
 							paxos_drain_clients_shmem_size(), &found);
 	for (int i = 0; !found && i < MaxBackends; i++)
 		pg_atomic_init_u64(&marks[i], 0);

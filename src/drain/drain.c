@@ -27,6 +27,7 @@
 #include "drain/clients.h"
 #include "row_locks/manager.h"
 #include "sequences/nextval.h"
+#include "server/whole.h"
 #include "session/draining.h"
 #include "session/fitness.h"
 #include "session/read_lease.h"
@@ -165,7 +166,7 @@ paxos_drain(PG_FUNCTION_ARGS)
 	paxos_fitness_want();
 	(void) paxos_set_draining(true);
 	values[0] = Int32GetDatum(await_clients(paxos_now_us() + timeout_us));
-	values[1] = BoolGetDatum(await_hand_over());
+	values[1] = BoolGetDatum(await_hand_over() & paxos_for_all_databases(PAXOS_ALL_DRAIN, NULL, NULL));
 	if (reaches_leader())
 		paxos_ordered_release_all();
 	while (paxos_read_lease_is_held())
@@ -177,6 +178,10 @@ paxos_drain(PG_FUNCTION_ARGS)
 Datum
 paxos_undrain(PG_FUNCTION_ARGS)
 {
+	bool was_draining;
+
 	paxos_require_database();
-	PG_RETURN_BOOL(paxos_set_draining(false));
+	was_draining = paxos_set_draining(false);
+	(void) paxos_for_all_databases(PAXOS_ALL_UNDRAIN, NULL, NULL);
+	PG_RETURN_BOOL(was_draining);
 }

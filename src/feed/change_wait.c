@@ -54,7 +54,7 @@ paxos_change_wait_shmem_init(void)
 	bool found;
 
 	bells =
-		ShmemInitStruct(paxos_shmem_name("paxos bells"), paxos_change_wait_shmem_size(), &found);
+		paxos_shmem_part("paxos bells", paxos_change_wait_shmem_size(), &found);
 	for (int i = 0; i < PAXOS_BELLS && !found; i++)
 	{
 		pg_atomic_init_u64(&bells[i].rung, 0);

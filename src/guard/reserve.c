@@ -215,8 +215,7 @@ paxos_reserve_admit(const Port *port)
 	bool is_superuser;
 	bool is_node;
 
-	cluster = paxos_cluster_find(port->database_name);
-	paxos_cluster_use(cluster);
+	cluster = paxos_cluster_use_database(port->database_name);
 	if (MyBackendType != B_BACKEND)
 		return;
 	role = get_role_oid(port->user_name, true);

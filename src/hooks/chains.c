@@ -76,6 +76,7 @@
 #include "schedulers/partman.h"
 #include "schedulers/unschedule.h"
 #include "sequences/calls.h"
+#include "server/statements.h"
 #include "session/watchdog.h"
 #include "writeset/alone.h"
 #include "writeset/calls.h"
@@ -111,7 +112,7 @@ static struct
 static void
 before_handlers(void)
 {
-	if (paxos_n_clusters > 1)
+	if (PaxosAllClusters() > 1)
 		paxos_cluster_choose();
 	paxos_drain_before_statement();
 	paxos_admission_before_statement();
@@ -302,6 +303,7 @@ static PaxosUtilityHandler *const utility_chain[] = {
 	paxos_index_function_utility,
 	paxos_large_object_utility, /* locks objects, and captures them after the rest has run */
 	paxos_analyze_utility,
+	paxos_server_utility,
 	paxos_other_database_utility,
 	paxos_guard_utility, /* the rest sees only what this node executes or tries */
 	paxos_read_utility,

@@ -11,11 +11,14 @@
 #include "analyze/queue.h"
 #include "apply/command.h"
 #include "apply/execute_set.h"
+#include "apply/execution.h"
 #include "apply/verify.h"
 #include "base/shmem.h"
 #include "ddl/apply/definition.h"
 #include "keyed/keyed_row.h"
+#include "replicated/server.h"
 #include "replicated/window.h"
+#include "roles/order.h"
 #include "session/missed_ddl.h"
 
 static void
@@ -48,6 +51,23 @@ execute_missed(const PaxosCommandCall *call, PaxosCommandResult *result)
 	*result = (PaxosCommandResult){.applied = true};
 }
 
+/* A transaction that has changed definitions must notice a fence, its release, and a database that it has not fenced. */
+static void
+execute_server(const PaxosCommandCall *call, PaxosCommandResult *result)
+{
+	PaxosServerStep step = call->command->u.server.step;
+	uint64 definitions = px_key_definitions();
+
+	*result =
+		(PaxosCommandResult){.applied = paxos_server_apply(&call->command->u.server, call->origin)};
+	if (result->applied && (step == PAXOS_SERVER_FENCE || step == PAXOS_SERVER_RELEASE ||
+							step == PAXOS_SERVER_CREATE || step == PAXOS_SERVER_CONVERT))
+		paxos_window_note(paxos_execution.working, call->slot, &definitions, 1);
+}
+
+void (*const paxos_command_await_other_logs)(const PaxosCommand *command,
+											 px_slot slot) = paxos_order_await;
+
 const PaxosCommandHandler paxos_command_handlers[] = {
 	[PAXOS_COMMAND_KEYED] = {paxos_keyed_execute},
 	[PAXOS_COMMAND_LIST] = {paxos_keyed_execute},
@@ -58,4 +78,5 @@ const PaxosCommandHandler paxos_command_handlers[] = {
 	[PAXOS_COMMAND_VERIFY] = {paxos_verify_execute},
 	[PAXOS_COMMAND_ANALYZE] = {paxos_analyze_execute},
 	[PAXOS_COMMAND_MISSED] = {execute_missed},
+	[PAXOS_COMMAND_SERVER] = {execute_server},
 };

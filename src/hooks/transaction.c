@@ -52,7 +52,9 @@
 #include "parallel_apply/worker.h"
 #include "reads/read_consistency.h"
 #include "replicated/closed.h"
+#include "replicated/server.h"
 #include "replicated/turn.h"
+#include "roles/order.h"
 #include "roles/other_database.h"
 #include "row_locks/queue.h"
 #include "row_locks/transaction.h"
@@ -94,6 +96,7 @@ before_commit(void)
 	paxos_reindex_before_commit();
 	paxos_impostors_release();
 	paxos_snapshot_send_before_commit();
+	paxos_listing_before_commit();
 	paxos_waits_forget();
 
 	/* At a login, the checks need the settings of the database. */
@@ -133,6 +136,7 @@ publish_outcome(bool committed)
 	paxos_transition_at_outcome(committed);
 	paxos_node_row_at_outcome(committed);
 	paxos_leave_at_outcome(committed);
+	paxos_listing_at_outcome(committed);
 	paxos_acceptor_lock_forget();
 
 	/* Before the cluster-wide row locks go, so that their next holder need not wait for the slot. */
@@ -240,6 +244,7 @@ after_locks(bool committed, bool top_level)
 		paxos_table_locks_after_locks(committed);
 		paxos_rebuild_after_locks();
 		paxos_commit_after_locks(committed);
+		paxos_order_after_locks();
 	}
 	else if (!committed)
 		paxos_idle_after_rollback();

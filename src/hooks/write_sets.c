@@ -25,6 +25,7 @@
 #include "notify/commit_lock.h"
 #include "prefetch/learner.h"
 #include "replicated/set_feature.h"
+#include "roles/order.h"
 #include "row_locks/transaction.h"
 #include "sequences/calls.h"
 #include "table_locks/table_lock.h"
@@ -34,6 +35,9 @@ const PaxosSetFeature paxos_set_features[] = {
 	{.put = paxos_recording_put,
 	 .before_turn = paxos_kv_version_before_turn,
 	 .at_slot = paxos_recording_at_slot},
+
+	/* roles and further databases */
+	{.before_attempt = paxos_order_before_attempt, .check = paxos_order_check},
 
 	/* cluster-wide row locks: before NOTIFY, so that its lock is looked at after all other waits */
 	{.before_attempt = paxos_row_locks_confirm},

@@ -78,6 +78,7 @@
 #include "replicated/history.h"
 #include "replicated/parts.h"
 #include "replicated/request.h"
+#include "replicated/server.h"
 #include "replicated/turn.h"
 #include "replicated/watermark.h"
 #include "replicated/window.h"
@@ -807,6 +808,9 @@ paxos_learner_load(void)
 	paxos_learner.other_kind =
 		now.applied > 0 && paxos_witness != (now.digest == PAXOS_DIGEST_OF_WITNESS);
 	paxos_learner.newcomer = paxos_snapshot_needed() || paxos_learner.other_kind;
+
+	pg_atomic_write_u64(&paxos_shared->defined_at, now.applied);
+	paxos_listing_changed();
 
 	/* Before the watermark is published: who sees that this node has the data finds it open. */
 	if (paxos_learner.newcomer)

@@ -99,6 +99,17 @@ paxos_kept_shmem_size(void)
 							 hash_estimate_size(paxos_max_sessions, sizeof(RoleLimit))));
 }
 
+static void
+remove_all(HTAB *hash)
+{
+	HASH_SEQ_STATUS scan;
+	void *entry;
+
+	hash_seq_init(&scan, hash);
+	while ((entry = hash_seq_search(&scan)) != NULL)
+		(void) hash_search(hash, entry, HASH_REMOVE, NULL);
+}
+
 void
 paxos_kept_shmem_init(void)
 {
@@ -106,7 +117,7 @@ paxos_kept_shmem_init(void)
 	HASHCTL ctl = {0};
 	bool found;
 
-	shared = ShmemInitStruct(paxos_shmem_name("paxos keeper"), sizeof(Shared), &found);
+	shared = paxos_shmem_part("paxos keeper", sizeof(Shared), &found);
 	if (!found)
 		*shared = (Shared){.keepers_limit = paxos_max_sessions_per_role};
 	ctl.keysize = sizeof(int64);
@@ -121,6 +132,14 @@ paxos_kept_shmem_init(void)
 	ctl.entrysize = sizeof(RoleLimit);
 	limits = ShmemInitHash(paxos_shmem_name("paxos role limits"), paxos_max_sessions,
 						   paxos_max_sessions, &ctl, HASH_ELEM | HASH_BLOBS | HASH_FIXED_SIZE);
+
+	/* A place that is laid out anew has the entries of its last database. */
+	if (!found)
+	{
+		remove_all(table);
+		remove_all(roles);
+		remove_all(limits);
+	}
 }
 
 /* ---- sessions of PostgreSQL ---- */

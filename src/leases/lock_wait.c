@@ -63,7 +63,7 @@ paxos_lock_wait_shmem_init(void)
 {
 	bool found;
 
-	lines = ShmemInitStruct(paxos_shmem_name("paxos lines"), paxos_lock_wait_shmem_size(), &found);
+	lines = paxos_shmem_part("paxos lines", paxos_lock_wait_shmem_size(), &found);
 	if (!found)
 	{
 		memset(lines, 0, paxos_lock_wait_shmem_size());

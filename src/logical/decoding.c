@@ -46,7 +46,7 @@ paxos_decoding_shmem_init(void)
 {
 	bool found;
 
-	answer = ShmemInitStruct(paxos_shmem_name("paxos decoding"), sizeof(*answer), &found);
+	answer = paxos_shmem_part("paxos decoding", sizeof(*answer), &found);
 	if (!found)
 		pg_atomic_init_u32(answer, NOT_LOADED);
 }

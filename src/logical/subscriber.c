@@ -75,7 +75,7 @@ static List *truncated = NIL;
 static void
 choose_cluster(void)
 {
-	if (paxos_n_clusters > 1)
+	if (PaxosAllClusters() > 1)
 		paxos_cluster_choose();
 	paxos_database_defaults_update();
 }

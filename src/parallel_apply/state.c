@@ -71,7 +71,7 @@ paxos_jobs_shmem_init(void)
 	bool found;
 
 	shared =
-		ShmemInitStruct(paxos_shmem_name("paxos parallel apply"), paxos_jobs_shmem_size(), &found);
+		paxos_shmem_part("paxos parallel apply", paxos_jobs_shmem_size(), &found);
 	paxos_jobs = shared->jobs;
 	if (found)
 		return;

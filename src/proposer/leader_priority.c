@@ -176,6 +176,14 @@ paxos_prefer(void)
 	self = paxos_shared->node_id;
 	voter = px_config_is_voter(&paxos_shared->config, self);
 	LWLockRelease(paxos_identity_lock);
+	if (PaxosIsFurther(paxos_cluster))
+	{
+		/* Priorities change with the root's leader, which has been chosen with all this patience. */
+		pause_us = FIRST_PAUSE_US / 2;
+		asked = 0;
+		if (priority == 0)
+			return now + LOOK_US;
+	}
 	if ((priority == 0 && !shares) || !paxos_member_here())
 		return 0;
 	LWLockAcquire(paxos_proposer_lock, LW_SHARED);

@@ -136,6 +136,7 @@
  * chosen when no further Accept follows: its plain reads are older by so much.
  * A message costs both sides about as much as a small command.
  */
+#define FOUNDING_US 4000
 #define TELL_DELAY_US 5000
 
 /*
@@ -714,6 +715,7 @@ may_end(PaxosLife *life)
 static void
 begin_life(PaxosLife *life)
 {
+	bool founds;
 	px_proposer_params params;
 	MemoryContext context =
 		AllocSetContextCreate(TopMemoryContext, "paxos proposer", ALLOCSET_DEFAULT_SIZES);
@@ -762,11 +764,22 @@ begin_life(PaxosLife *life)
 	params.read_lease_us = READ_LEASE_US;
 	params.drift_ppm = LEASE_DRIFT_PPM;
 
+	/* CREATE DATABASE waits for the first election, and its only member has nobody to wait for. */
+	founds = PaxosIsFurther(paxos_cluster) && life->config.slot == 0 && life->config.n_members == 1;
+	if (founds)
+	{
+		params.heartbeat_us = FOUNDING_US / 2;
+		params.election_timeout_us = params.lease_us = FOUNDING_US;
+	}
+
 	/* Large, and mostly never touched: the system gives it page by page. */
 	bytes = px_proposer_bytes(&params);
 	memory = MemoryContextAllocHuge(context, bytes + PG_CACHE_LINE_SIZE);
 	life->core = px_proposer_init((void *) TYPEALIGN(PG_CACHE_LINE_SIZE, memory), bytes, &params,
 								  &life->config, life->now);
+	if (founds)
+		px_proposer_retime(life->core, (px_usec) paxos_heartbeat_interval_ms * 1000,
+						   election_timeout_us(), election_timeout_us(), params.pipeline_depth);
 
 	paxos_peer_identity(&life->cluster_id, life->self, life->incarnation);
 	paxos_peer_seed(px_random(&seed));

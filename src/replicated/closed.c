@@ -71,12 +71,12 @@ static pg_atomic_uint64 *marks = NULL; /* by cluster */
 
 /* Of the current transaction. */
 static bool may_have_changed = false;
-static Ending ending[PAXOS_MAX_CLUSTERS];
+static Ending ending[PAXOS_MAX_ALL_CLUSTERS];
 
 Size
 paxos_mark_shmem_size(void)
 {
-	return MAXALIGN(sizeof(pg_atomic_uint64) * PAXOS_MAX_CLUSTERS);
+	return MAXALIGN(sizeof(pg_atomic_uint64) * PAXOS_MAX_ALL_CLUSTERS);
 }
 
 void
@@ -85,7 +85,7 @@ paxos_mark_shmem_init(void)
 	bool found;
 
 	marks = ShmemInitStruct("paxos closed databases", paxos_mark_shmem_size(), &found);
-	for (int i = 0; !found && i < PAXOS_MAX_CLUSTERS; i++)
+	for (int i = 0; !found && i < PAXOS_MAX_ALL_CLUSTERS; i++)
 		pg_atomic_init_u64(&marks[i], PAXOS_MARK_UNKNOWN);
 }
 
@@ -250,7 +250,7 @@ static void
 before_commit(void)
 {
 	CommandCounterIncrement();
-	for (int i = 0; i < paxos_n_clusters; i++)
+	for (int i = 0; i < PaxosAllClusters(); i++)
 	{
 		if (!cluster_is_marked(i) && pg_atomic_read_u64(&marks[i]) > PAXOS_MARK_CLOSED)
 			continue;
@@ -267,7 +267,7 @@ static void
 before_prepare(void)
 {
 	CommandCounterIncrement();
-	for (int i = 0; i < paxos_n_clusters; i++)
+	for (int i = 0; i < PaxosAllClusters(); i++)
 	{
 		if (cluster_is_marked(i) != (pg_atomic_read_u64(&marks[i]) == PAXOS_MARK_CLOSED))
 			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
@@ -291,7 +291,7 @@ open_copy(pg_atomic_uint64 *mark)
 void
 paxos_mark_at_end(bool committed)
 {
-	for (int i = 0; may_have_changed && i < paxos_n_clusters; i++)
+	for (int i = 0; may_have_changed && i < PaxosAllClusters(); i++)
 	{
 		if (committed && ending[i].effect == OPENS)
 			open_copy(&marks[i]);

@@ -92,6 +92,7 @@ any(const PaxosCommand *command, IsHeld is_held, const void *arg)
 		case PAXOS_COMMAND_SET:
 		case PAXOS_COMMAND_ANALYZE:
 		case PAXOS_COMMAND_MISSED:
+		case PAXOS_COMMAND_SERVER:
 		case PAXOS_COMMAND_PART:
 			break;
 	}

@@ -38,7 +38,7 @@ paxos_history_shmem_init(void)
 {
 	bool found;
 
-	history = ShmemInitStruct(paxos_shmem_name("paxos history"), sizeof(History), &found);
+	history = paxos_shmem_part("paxos history", sizeof(History), &found);
 	if (found)
 		return;
 	pg_atomic_init_u64(&history->claimed, 0);

@@ -52,7 +52,7 @@ paxos_turn_shmem_init(void)
 {
 	bool found;
 
-	turn = ShmemInitStruct(paxos_shmem_name("paxos turn"), paxos_turn_shmem_size(), &found);
+	turn = paxos_shmem_part("paxos turn", paxos_turn_shmem_size(), &found);
 	if (found)
 		return;
 	memset(turn, 0, sizeof(Turn));
@@ -132,6 +132,7 @@ paxos_turn_write_slot(const PaxosTurnTables *tables, px_node origin, const Paxos
 	{
 		paxos_number_catalogs(slot);
 		paxos_queue_defines(slot);
+		pg_atomic_write_u64(&paxos_shared->defined_at, slot);
 	}
 	paxos_window_row(tables->window, slot, changed, n_changed);
 	PAXOS_EACH_FEATURE (f, at_slot)

@@ -39,6 +39,7 @@
 #include "utils/array.h"
 #include "utils/memutils.h"
 
+#include "base/clusters.h"
 #include "base/error.h"
 #include "base/own_objects.h"
 #include "base/settings.h"
@@ -391,6 +392,11 @@ set_setting(const Applying *a, const PaxosRoleChange *c)
 		lock_part(role, PAXOS_LOCK_OF_SETTINGS);
 	else
 		return;
+	if (PaxosIsFurther(paxos_cluster))
+	{
+		paxos_role_set_setting(MyDatabaseId, role, c->name, c->value);
+		return;
+	}
 	if (c->kind != PAXOS_ROLE_DATABASE_SETTING)
 		paxos_role_set_setting(InvalidOid, role, c->name, c->value);
 	if (c->kind != PAXOS_ROLE_SETTING)
@@ -545,6 +551,7 @@ apply_changes(const Applying *a, const List *changes)
 				set_privileges(a, changes, foreach_current_index(lc));
 				break;
 			case PAXOS_ROLE_MEMBER:
+			case PAXOS_ROLE_STAMP:
 			case PAXOS_ROLE_PRIVILEGES:
 				break;
 		}
@@ -589,6 +596,12 @@ paxos_roles_restore(const char *description, bool joining)
 	List *names = NIL;
 	ListCell *lc;
 	ListCell *ln;
+
+	if (PaxosIsFurther(paxos_cluster))
+	{
+		apply_changes(&a, changes);
+		return NIL;
+	}
 
 	/* The source's roles are local now, and can have been changed there alone. */
 	if (description == NULL && paxos_replicated_roles(NULL) != NIL)

@@ -43,6 +43,7 @@
 #include "replicated/closed.h"
 #include "roles/catalog_write.h"
 #include "roles/change.h"
+#include "roles/order.h"
 #include "session/yield.h"
 
 /* ---- rows ---- */
@@ -204,6 +205,7 @@ paxos_role_drop(Oid role)
 				paxos_role_set_attribute(role, a->name, "f");
 		}
 		paxos_role_set_attribute(role, "password", NULL);
+		paxos_role_drop_later(role);
 		return;
 	}
 	DeleteSharedComments(role, AuthIdRelationId);

@@ -23,8 +23,10 @@
  *	DATABASE_SETTING	the same, for this database only
  *	OWNER				the owner of the database, or NULL if it stays	(privileges on it go)
  *	PRIVILEGES			the grantee	the grantor		privileges, a space, grant options
+ *	STAMP				NULL		of the root		its epoch	(in the snapshot of a further database)
  *
- * For settings and RESET, a role of NULL means all roles.  For PRIVILEGES it means the owner.
+ * For settings and RESET, a role of NULL means all roles.  For PRIVILEGES it means the owner.  In a further database, RESET
+ * concerns only the settings for that database.
  */
 typedef enum PaxosRoleChangeKind
 {
@@ -39,7 +41,8 @@ typedef enum PaxosRoleChangeKind
 	PAXOS_ROLE_SETTING = 'S',
 	PAXOS_ROLE_DATABASE_SETTING = 'L',
 	PAXOS_ROLE_OWNER = 'O',
-	PAXOS_ROLE_PRIVILEGES = 'P'
+	PAXOS_ROLE_PRIVILEGES = 'P',
+	PAXOS_ROLE_STAMP = 'W'
 } PaxosRoleChangeKind;
 
 /* No role can have these names.  The bootstrap superuser need not have the same one on all nodes. */

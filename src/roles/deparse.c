@@ -27,10 +27,12 @@
 #include "utils/lsyscache.h"
 
 #include "acceptor/configuration.h"
+#include "base/clusters.h"
 #include "base/own_objects.h"
 #include "core/px_base.h"
 #include "roles/catalog_read.h"
 #include "roles/deparse.h"
+#include "roles/order.h"
 #include "roles/replicated.h"
 
 /* Invitations of paxosctl are its members. */
@@ -340,6 +342,23 @@ describe_settings(PaxosRoleDescription *d, Oid database, Oid role)
 	}
 }
 
+/* The roles themselves belong to the root. */
+static void
+describe_further_database(PaxosRoleDescription *d, const List *roles)
+{
+	ListCell *lc;
+
+	foreach (lc, lappend_oid(list_copy(roles), InvalidOid))
+	{
+		Oid role = lfirst_oid(lc);
+
+		add(d, PAXOS_ROLE_RESET, OidIsValid(role) ? paxos_role_shared_name(d, role) : NULL, NULL,
+			NULL);
+		describe_settings(d, MyDatabaseId, role);
+	}
+	paxos_describe_privileges(d);
+}
+
 /* All definitions come first, because a membership can refer to any of them. */
 void
 paxos_describe_roles(PaxosRoleDescription *d, const List *roles, bool by_superuser,
@@ -347,6 +366,12 @@ paxos_describe_roles(PaxosRoleDescription *d, const List *roles, bool by_superus
 {
 	ListCell *lc;
 
+	if (PaxosIsFurther(paxos_cluster))
+	{
+		if (and_database)
+			describe_further_database(d, roles);
+		return;
+	}
 	foreach (lc, roles)
 		describe_definition(d, lfirst_oid(lc), by_superuser);
 	foreach (lc, roles)
@@ -391,5 +416,7 @@ paxos_deparse_roles(Snapshot snapshot)
 				known->by_superuser ? "t" : "f");
 	}
 	paxos_describe_roles(&d, roles, false, true);
+	if (PaxosIsFurther(paxos_cluster))
+		d.changes = paxos_order_describe(d.changes, snapshot);
 	return paxos_role_changes_encode(d.changes);
 }

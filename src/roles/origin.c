@@ -43,8 +43,10 @@
 #include "ddl/origin/propagate.h"
 #include "ddl/origin/transaction.h"
 #include "large_objects/capture.h"
+#include "replicated/server.h"
 #include "roles/catalog_read.h"
 #include "roles/deparse.h"
+#include "roles/order.h"
 #include "roles/origin.h"
 #include "roles/owned.h"
 #include "roles/replicated.h"
@@ -300,7 +302,10 @@ ask_for_dependents(const char *name)
 				 "depend on it', rolname) FROM pg_roles r JOIN pg_shdepend ON refobjid = r.oid"
 				 " WHERE rolname = $4::name AND refclassid = 'pg_authid'::regclass"
 				 " AND classid <> 'pg_auth_members'::regclass %s LIMIT 1",
-				 set == NULL || (set->n_steps == 0 && !paxos_large_objects_changed())
+				 paxos_server_is_whole()
+					 ? "AND dbid IN (SELECT oid FROM pg_database WHERE datname <> current_database()"
+					   " AND datname NOT IN (SELECT name FROM paxos.server_database))"
+				 : set == NULL || (set->n_steps == 0 && !paxos_large_objects_changed())
 					 ? ""
 					 : "AND dbid IN (SELECT oid FROM pg_database WHERE datname <> "
 					   "current_database())"),
@@ -521,6 +526,8 @@ drop_roles(Statement *s, const DropRoleStmt *stmt)
 	ListCell *lc;
 	ListCell *ln;
 
+	if (s->entitled)
+		paxos_roles_catch_up();
 	foreach (lc, roles_of(stmt->roles))
 	{
 		if (is_replicated(s, lfirst_oid(lc)))
@@ -787,6 +794,18 @@ paxos_is_role_statement(Node *parse, Oid database)
 	}
 }
 
+List *
+paxos_databases_of_role_statement(Node *parse)
+{
+	if (IsA(parse, AlterRoleSetStmt) && ((AlterRoleSetStmt *) parse)->database != NULL)
+		return list_make1(makeString(((AlterRoleSetStmt *) parse)->database));
+	if (IsA(parse, AlterDatabaseSetStmt))
+		return list_make1(makeString(((AlterDatabaseSetStmt *) parse)->dbname));
+	if (IsA(parse, AlterOwnerStmt))
+		return list_make1(((AlterOwnerStmt *) parse)->object);
+	return IsA(parse, GrantStmt) ? ((GrantStmt *) parse)->objects : NIL;
+}
+
 static void
 execute(Statement *s, Node *parse)
 {
@@ -858,6 +877,13 @@ paxos_role_statement(PaxosUtility *u)
 	if (creating_extension || XactReadOnly || !paxos_is_role_statement(parse, MyDatabaseId) ||
 		is_meant_for_this_node() || !paxos_replicated_roles_lock())
 		return false;
+
+	/* Only a node that has not read the root's table yet comes here with that (roles/other_database.c). */
+	if (PaxosIsFurther(paxos_cluster) && paxos_databases_of_role_statement(parse) == NIL &&
+		!IsA(parse, DropOwnedStmt) && !IsA(parse, ReassignOwnedStmt))
+		ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
+						errmsg("the roles of this node are not up to date"),
+						errhint("Retry, or connect to another node."), errhidestmt(true)));
 	s.by_superuser = superuser();
 	s.entitled = has_createrole_privilege(GetUserId());
 	execute(&s, copyObject(parse));

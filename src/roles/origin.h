@@ -13,6 +13,9 @@ extern bool paxos_roles_delegated;
 /* Is it about roles, or about the settings, owner or privileges of that database?  InvalidOid stands for any database. */
 extern bool paxos_is_role_statement(Node *parse, Oid database);
 
+/* The names of the databases that such a statement is about, as String nodes.  NIL if it is about the whole server. */
+extern List *paxos_databases_of_role_statement(Node *parse);
+
 /* True if it is such a statement, and has been executed. */
 extern bool paxos_role_statement(PaxosUtility *u);
 

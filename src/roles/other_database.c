@@ -11,6 +11,10 @@
  * changed only roles if their statements have used up all of its IDs.  A write that was rolled back counts, too, unless
  * ROLLBACK TO has undone it before the next SAVEPOINT.
  *
+ * On a replicated server, each statement has a *home*: the root for roles, and a database for its own settings and privileges.  If all
+ * are at home here, nothing is undone.  Otherwise each run of statements with the same home is a transaction there.  What cannot be
+ * repeated is rejected.
+ *
  * State: of the current transaction, its statements about roles, and which databases it has found to be replicated.
  */
 #include "postgres.h"
@@ -23,6 +27,7 @@
 #include "commands/extension.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
+#include "storage/lmgr.h"
 #include "storage/proc.h"
 #include "utils/fmgroids.h"
 #include "utils/guc_tables.h"
@@ -37,9 +42,12 @@
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "base/subtransaction.h"
+#include "base/utility.h"
 #include "replicated/closed.h"
 #include "replicated/database.h"
+#include "replicated/server.h"
 #include "roles/delegate.h"
+#include "roles/order.h"
 #include "roles/origin.h"
 #include "roles/other_database.h"
 #include "roles/undo.h"
@@ -65,6 +73,7 @@ typedef struct Statement
 	const char *name;
 	StringInfo description;
 	bool warned;
+	int home; /* on a replicated server, a cluster; else -1 */
 } Statement;
 
 typedef struct Transaction
@@ -267,6 +276,73 @@ undo_and_delegate(const Transaction *t, const List *descriptions)
 	RESUME_CANCEL_INTERRUPTS();
 }
 
+static bool
+is_here(int cluster)
+{
+	return get_database_oid(paxos_cluster_database(cluster), true) == MyDatabaseId;
+}
+
+static void
+refuse_away_from_home(const Statement *s)
+{
+	ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("cannot replicate %s together with other changes of this database", s->name),
+					errdetail("The statement is replicated through database \"%s\".",
+							  paxos_cluster_database(s->home)),
+					errhint("Issue it in a transaction of its own, or in that database."),
+					errhidestmt(true), errhidecontext(true)));
+}
+
+static const Statement *
+first_away_from_home(const List *statements)
+{
+	ListCell *lc;
+
+	foreach (lc, statements)
+	{
+		if (!is_here(((const Statement *) lfirst(lc))->home))
+			return lfirst(lc);
+	}
+	return NULL;
+}
+
+static void
+send_home(const Transaction *t, const List *statements, bool prepares)
+{
+	const Statement *away = first_away_from_home(statements);
+	MemoryContext caller;
+	List *descriptions = NIL;
+	List *settings;
+	List *all;
+
+	if (away == NULL)
+		return;
+	if (t->changes_more || prepares)
+		refuse_away_from_home(away);
+	caller = MemoryContextSwitchTo(transaction_cxt);
+	all = list_copy(statements);
+	MemoryContextSwitchTo(caller);
+	settings = paxos_undo_transaction(transaction_cxt);
+	for (int i = 0; i < list_length(all); i++)
+	{
+		const Statement *s = list_nth(all, i);
+
+		descriptions = lappend(descriptions, s->description);
+		if (i + 1 < list_length(all) && ((const Statement *) list_nth(all, i + 1))->home == s->home)
+			continue;
+		if (paxos_delegate(s->home, PAXOS_DELEGATE_EXECUTE, descriptions,
+						   paxos_statement_timeout_ms) != PAXOS_DELEGATED_DONE)
+			ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
+							errmsg("database \"%s\" is not available on this node",
+								   paxos_cluster_database(s->home)),
+							errhint("Connect to another node.")));
+		descriptions = NIL;
+	}
+	HOLD_CANCEL_INTERRUPTS();
+	paxos_undo_restore_settings(settings);
+	RESUME_CANCEL_INTERRUPTS();
+}
+
 static void
 end_transaction(Transaction *t, const List *statements, bool prepares)
 {
@@ -275,6 +351,11 @@ end_transaction(Transaction *t, const List *statements, bool prepares)
 	ListCell *lc;
 
 	note_other_changes(t);
+	if (((const Statement *) linitial(statements))->home >= 0)
+	{
+		send_home(t, statements, prepares);
+		return;
+	}
 	if (obstacle(t) == NULL)
 		ask_databases(t, paxos_statement_timeout_ms);
 	if (t->databases == NIL)
@@ -354,7 +435,7 @@ note_savepoint(TransactionStmtKind kind)
 {
 	Transaction *t;
 
-	if (kind == TRANS_STMT_SAVEPOINT && !paxos_database_replicated())
+	if (kind == TRANS_STMT_SAVEPOINT && (paxos_server_is_whole() || !paxos_database_replicated()))
 	{
 		t = current_transaction();
 		note_other_changes(t);
@@ -384,12 +465,15 @@ text_of(const PaxosUtility *u)
 static void
 check_encoding(const Transaction *t, const Statement *s)
 {
+	Database home = {s->home};
 	bool is_ascii = true;
 	ListCell *lc;
 
+	if (s->home >= 0)
+		home.oid = get_database_oid(name_of(&home), true);
 	for (int i = 0; i < s->description->len; i++)
 		is_ascii &= !IS_HIGHBIT_SET(s->description->data[i]);
-	foreach (lc, is_ascii ? NIL : t->databases)
+	foreach (lc, is_ascii ? NIL : s->home >= 0 ? list_make1(&home) : t->databases)
 	{
 		HeapTuple row = row_of(lfirst(lc));
 
@@ -408,9 +492,15 @@ pass(void *arg)
 	paxos_utility_pass(arg);
 }
 
+static void
+skip_guard(void *arg)
+{
+	paxos_utility_next(arg);
+}
+
 /* A statement that fails can use up a command ID, too, and its error can be caught. */
 static void
-role_statement(PaxosUtility *u)
+role_statement(PaxosUtility *u, int home)
 {
 	Transaction *t = current_transaction();
 	Node *stmt = u->pstmt->utilityStmt;
@@ -420,12 +510,15 @@ role_statement(PaxosUtility *u)
 
 	*s = (Statement){.xid = GetCurrentTransactionId(),
 					 .name = CreateCommandName(stmt),
-					 .description = paxos_delegate_describe(text_of(u), stmt)};
+					 .description = paxos_delegate_describe(text_of(u), stmt),
+					 .home = home};
 	MemoryContextSwitchTo(caller);
 	note_other_changes(t);
+	if (home >= 0 && !is_here(home) && t->changes_more)
+		refuse_away_from_home(s);
 	if (obstacle(t) == NULL)
 		check_encoding(t, s);
-	error = paxos_catch_error(pass, u);
+	error = paxos_catch_error(home >= 0 && !is_here(home) ? skip_guard : pass, u);
 	CommandCounterIncrement();
 	t->next_command = GetCurrentCommandId(false);
 	if (error != NULL)
@@ -433,7 +526,7 @@ role_statement(PaxosUtility *u)
 	MemoryContextSwitchTo(transaction_cxt);
 	t->statements = lappend(t->statements, s);
 	MemoryContextSwitchTo(caller);
-	if (obstacle(t) != NULL)
+	if (home < 0 && obstacle(t) != NULL)
 		warn(t, s);
 }
 
@@ -548,6 +641,73 @@ concerned_database(Node *stmt)
 	return NULL;
 }
 
+/* ---- on a replicated server ---- */
+
+/* -1: it is about a local database. */
+static int
+home_of(Node *stmt)
+{
+	List *names = paxos_databases_of_role_statement(stmt);
+	int home = names == NIL ? PAXOS_ROOT : paxos_cluster_find(strVal(linitial(names)));
+	ListCell *lc;
+
+	foreach (lc, names)
+	{
+		if (paxos_cluster_find(strVal(lfirst(lc))) != home)
+			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+							errmsg("cannot change the privileges on several databases in one statement"),
+							errhint("Issue one statement for each database.")));
+	}
+	return home;
+}
+
+/* The steward sends the result for each further database, when it gets the lock. */
+static void
+owned_statement_of_server(PaxosUtility *u)
+{
+	HeapTuple before[PAXOS_MAX_ALL_CLUSTERS];
+	Database d[PAXOS_MAX_ALL_CLUSTERS];
+
+	for (int i = 0; i < PaxosAllClusters(); i++)
+	{
+		d[i] = (Database){i, get_database_oid(paxos_cluster_database(i), true)};
+		before[i] = d[i].oid != MyDatabaseId ? row_of(&d[i]) : NULL;
+	}
+	paxos_utility_pass(u);
+	CommandCounterIncrement();
+	for (int i = 0; i < PaxosAllClusters(); i++)
+	{
+		HeapTuple after = before[i] != NULL ? row_of(&d[i]) : NULL;
+
+		if (after == NULL || ItemPointerEquals(&before[i]->t_self, &after->t_self))
+			continue;
+		LockSharedObject(DatabaseRelationId, d[i].oid, 1, RowExclusiveLock);
+		paxos_shared_of(i)->privileges_changed = true;
+		paxos_wake_steward();
+	}
+}
+
+static void
+statement_of_server(PaxosUtility *u)
+{
+	Node *stmt = u->pstmt->utilityStmt;
+	int home = home_of(stmt);
+	bool stands_alone = u->context == PROCESS_UTILITY_TOPLEVEL && !IsTransactionBlock() &&
+						current_transaction()->statements == NIL;
+
+	if (IsA(stmt, DropOwnedStmt) || IsA(stmt, ReassignOwnedStmt))
+		owned_statement_of_server(u);
+	else if (home < 0 || (is_here(home) && stands_alone))
+		paxos_utility_pass(u);
+	else
+	{
+		/* PostgreSQL checks it against this node's roles first, and only the root's sessions wait for those. */
+		if (!is_here(PAXOS_ROOT) && current_transaction()->statements == NIL)
+			paxos_roles_catch_up_root(IsA(stmt, DropRoleStmt));
+		role_statement(u, home);
+	}
+}
+
 void
 paxos_other_database_utility(PaxosUtility *u)
 {
@@ -563,11 +723,16 @@ paxos_other_database_utility(PaxosUtility *u)
 		note_savepoint(((TransactionStmt *) stmt)->kind);
 	if (acts_at_commit(stmt))
 		current_transaction()->changes_more = true;
+	if (paxos_server_is_whole() && concerns_server(stmt) && !paxos_roles_delegated)
+	{
+		statement_of_server(u);
+		return;
+	}
 	database = concerned_database(stmt);
 	if (database == NULL)
 		paxos_utility_pass(u);
 	else if (IsA(stmt, DropOwnedStmt) || IsA(stmt, ReassignOwnedStmt))
 		owned_statement(u, database);
 	else
-		role_statement(u);
+		role_statement(u, -1);
 }

@@ -15,6 +15,9 @@
  *
  * Any word of the text counts as a mention.  A column with the name of a role costs a retry at worst.
  *
+ * A further database of a replicated server has no roles of its own, and cannot read the root's table.  There every role counts as
+ * replicated unless it is reserved, and the digest is that of the last fence (roles/order.c).
+ *
  * No state.
  */
 #include "postgres.h"
@@ -31,10 +34,15 @@
 #include "utils/formatting.h"
 #include "utils/rel.h"
 
+#include "base/catalog_scan.h"
+#include "base/clusters.h"
 #include "base/digest.h"
 #include "base/error.h"
 #include "replicated/database.h"
 #include "replicated/own_table.h"
+#include "roles/catalog_read.h"
+#include "roles/deparse.h"
+#include "roles/order.h"
 #include "roles/replicated.h"
 #include "session/yield.h"
 #include "tables/table.h"
@@ -63,6 +71,29 @@ begin_scan(Relation rel, const char *name, Snapshot snapshot)
 }
 
 static List *
+roles_of_server(const char *name, Snapshot snapshot)
+{
+	List *rows = name == NULL ? paxos_scan_all(AuthIdRelationId, snapshot)
+							  : paxos_catalog_rows(paxos_key_of_role_name(name), snapshot);
+	List *roles = NIL;
+	ListCell *lc;
+
+	foreach (lc, rows)
+	{
+		Form_pg_authid form = lfirst_form(lc);
+		PaxosReplicatedRole *role;
+
+		if (paxos_role_is_reserved(form->oid))
+			continue;
+		role = palloc0(sizeof(PaxosReplicatedRole));
+		role->name = form->rolname;
+		role->id = (int64) (paxos_digest_text(0, NameStr(form->rolname)) >> 1) | 1;
+		roles = lappend(roles, role);
+	}
+	return roles;
+}
+
+static List *
 read_rows(const char *name, Snapshot snapshot)
 {
 	Oid relid = paxos_internal_relid(TABLE);
@@ -73,6 +104,8 @@ read_rows(const char *name, Snapshot snapshot)
 
 	if (!OidIsValid(relid))
 		return NIL; /* an older script */
+	if (PaxosIsFurther(paxos_cluster))
+		return roles_of_server(name, snapshot);
 	rel = table_open(relid, AccessShareLock);
 	scan = begin_scan(rel, name, snapshot);
 	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
@@ -222,6 +255,13 @@ paxos_roles_digest(const PaxosDdlOp *op, const List *roles)
 }
 
 List *
+paxos_roles_for_digest(Snapshot snapshot)
+{
+	return PaxosIsFurther(paxos_cluster) ? paxos_roles_before_trial()
+										 : paxos_replicated_roles(snapshot);
+}
+
+List *
 paxos_roles_mentioned(const PaxosDdlOp *op)
 {
 	return mentioned_by(op, paxos_replicated_roles(NULL));
@@ -236,7 +276,7 @@ paxos_roles_check(const PaxosDdlOp *op)
 	if (op->kind == PAXOS_DDL_ROLE || op->kind == PAXOS_DDL_RAISE)
 		return;
 	roles = paxos_roles_mentioned(op);
-	if (op->roles != 0 && op->roles != paxos_roles_digest(op, roles))
+	if (op->roles != 0 && op->roles != paxos_roles_digest(op, PaxosIsFurther(paxos_cluster) ? paxos_roles_of_fence() : roles))
 		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 						errmsg("a role that the statement uses was changed concurrently"),
 						errhint("The statement might succeed if retried."), paxos_err_decided()));

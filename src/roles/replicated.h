@@ -46,6 +46,9 @@ extern bool paxos_mentions_role(const char *sql, const char *name);
 /* The replicated roles that the command may refer to. */
 extern List *paxos_roles_mentioned(const PaxosDdlOp *op);
 
+/* Before the trial of DDL, the roles for the next function.  It may wait. */
+extern List *paxos_roles_for_digest(Snapshot snapshot);
+
 /* For PaxosDdlOp.roles: a digest of those of these roles that the command mentions; 0 if none. */
 extern uint64 paxos_roles_digest(const PaxosDdlOp *op, const List *roles);
 

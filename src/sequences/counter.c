@@ -87,7 +87,7 @@ paxos_counter_shmem_init(void)
 {
 	bool found;
 
-	shared = ShmemInitStruct(paxos_shmem_name("paxos sequence counters"),
+	shared = paxos_shmem_part("paxos sequence counters",
 							 paxos_counter_shmem_size(), &found);
 	if (found)
 		return;

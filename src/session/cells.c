@@ -55,7 +55,11 @@ header_size(void)
 static Size
 area_size(void)
 {
-	return MAXALIGN(Max((Size) paxos_queue_memory_kb * 1024, dsa_minimum_size()));
+	/* There are many further databases, and large transactions come in parts. */
+	int kb = PaxosIsFurther(paxos_cluster) ? Max(paxos_queue_memory_kb / 8, 8 * 1024)
+										   : paxos_queue_memory_kb;
+
+	return MAXALIGN(Max((Size) kb * 1024, dsa_minimum_size()));
 }
 
 Size
@@ -72,7 +76,7 @@ paxos_queue_shmem_init(void)
 	dsa_area *a;
 
 	paxos_queue =
-		ShmemInitStruct(paxos_shmem_name("paxos queue"), paxos_queue_shmem_size(), &found_queue);
+		paxos_shmem_part("paxos queue", paxos_queue_shmem_size(), &found_queue);
 	if (found_queue)
 		return;
 

@@ -99,7 +99,7 @@ paxos_doomed_shmem_init(void)
 {
 	bool found;
 
-	doomed = ShmemInitStruct(paxos_shmem_name("paxos doomed"), paxos_doomed_shmem_size(), &found);
+	doomed = paxos_shmem_part("paxos doomed", paxos_doomed_shmem_size(), &found);
 	if (found)
 		return;
 	memset(doomed, 0, paxos_doomed_shmem_size());

@@ -28,7 +28,7 @@ paxos_drain_state_shmem_init(void)
 {
 	bool found;
 
-	flag = ShmemInitStruct(paxos_shmem_name("paxos drain"), paxos_drain_state_shmem_size(), &found);
+	flag = paxos_shmem_part_of_root("paxos drain", paxos_drain_state_shmem_size(), &found);
 	if (!found)
 		pg_atomic_init_u32(flag, 0);
 }

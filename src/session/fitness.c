@@ -58,7 +58,7 @@ paxos_fitness_shmem_init(void)
 {
 	bool found;
 
-	shared = ShmemInitStruct(paxos_shmem_name("paxos fitness"), sizeof(Shared), &found);
+	shared = paxos_shmem_part("paxos fitness", sizeof(Shared), &found);
 	if (found)
 		return;
 	memset(shared, 0, sizeof(Shared));

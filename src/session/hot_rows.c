@@ -41,7 +41,7 @@ paxos_rotation_shmem_init(void)
 	bool found;
 
 	rotation =
-		ShmemInitStruct(paxos_shmem_name("paxos rotation"), paxos_rotation_shmem_size(), &found);
+		paxos_shmem_part("paxos rotation", paxos_rotation_shmem_size(), &found);
 	if (!found)
 		memset(rotation, 0, sizeof(px_rotation));
 }

@@ -54,7 +54,7 @@ paxos_mailbox_shmem_init(void)
 {
 	bool found;
 
-	mailbox = ShmemInitStruct(paxos_shmem_name("paxos mailbox"), sizeof(Mailbox), &found);
+	mailbox = paxos_shmem_part("paxos mailbox", sizeof(Mailbox), &found);
 	mailbox_lock = paxos_lock_of(paxos_cluster, PAXOS_LWLOCK_MAILBOX);
 	if (found)
 		return;

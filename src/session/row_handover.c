@@ -68,7 +68,7 @@ paxos_hand_over_shmem_init(void)
 	bool found;
 
 	hand_over =
-		ShmemInitStruct(paxos_shmem_name("paxos hand over"), paxos_hand_over_shmem_size(), &found);
+		paxos_shmem_part("paxos hand over", paxos_hand_over_shmem_size(), &found);
 	if (found)
 		return;
 	pg_atomic_init_u32(&hand_over->awaited, 0);

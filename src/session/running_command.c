@@ -92,7 +92,7 @@ paxos_running_shmem_init(void)
 {
 	bool found;
 
-	shared = ShmemInitStruct(paxos_shmem_name("paxos running command"), sizeof(Shared), &found);
+	shared = paxos_shmem_part("paxos running command", sizeof(Shared), &found);
 	if (found)
 		return;
 	memset(shared, 0, sizeof(Shared));

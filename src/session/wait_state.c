@@ -59,7 +59,7 @@ paxos_waits_shmem_init(void)
 {
 	bool found;
 
-	entries = ShmemInitStruct(paxos_shmem_name("paxos waits"), paxos_waits_shmem_size(), &found);
+	entries = paxos_shmem_part("paxos waits", paxos_waits_shmem_size(), &found);
 	watchers = (Watchers *) (entries + MaxBackends);
 	if (!found)
 	{

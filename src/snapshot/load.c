@@ -105,8 +105,10 @@
 #include "replicated/closed.h"
 #include "replicated/database.h"
 #include "replicated/own_table.h"
+#include "replicated/server.h"
 #include "replicated/watermark.h"
 #include "roles/apply.h"
+#include "roles/order.h"
 #include "sequences/apply.h"
 #include "sequences/follow.h"
 #include "sequences/snapshot.h"
@@ -950,6 +952,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 		paxos_binding_expect_casts("");
 		paxos_impostors_begin(NULL);
 	}
+	paxos_order_await_snapshot(roles_of(parts));
 	published = remember_publications();
 	paxos_compare_names(objects);
 	paxos_extension_dependencies_remove();
@@ -985,6 +988,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 		paxos_own_table_clear("kv_version");
 	paxos_own_table_clear(PAXOS_PROGRESS_TABLE);
 	paxos_database_clear();
+	paxos_server_clear();
 	paxos_large_objects_drop();
 
 	part_cxt = AllocSetContextCreate(cxt, "paxos snapshot part", ALLOCSET_DEFAULT_SIZES);
@@ -1002,6 +1006,8 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 			load_heap(part);
 		else if (strcmp(part->name, PAXOS_DATABASE_TABLE) == 0)
 			paxos_source_copy_rows(paxos_database_table(), part, false);
+		else if (paxos_is_server_table(part->name))
+			paxos_source_copy_rows(paxos_internal_relid(part->name), part, false);
 		else if (strcmp(part->name, PAXOS_LARGE_OBJECT_TABLE) == 0)
 		{
 			if (!paxos_witness)
@@ -1056,6 +1062,8 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	paxos_subscribed_restore(subscribed);
 	paxos_subscriptions_reload(subscriptions);
 	paxos_roles_drop(dropped_roles);
+	paxos_order_await_snapshot(roles_of(parts));
+	pg_atomic_write_u64(&paxos_shared->defined_at, state->applied);
 	store_state(state);
 	paxos_slots_invalidate();
 	foreach (lc, analyzed)

@@ -85,6 +85,7 @@
 #include "privileges/deparse.h"
 #include "replicated/database.h"
 #include "replicated/part_reference.h"
+#include "replicated/server.h"
 #include "roles/deparse.h"
 #include "sequences/deparse.h"
 #include "sequences/ordered_catalog.h"
@@ -403,6 +404,13 @@ paxos_sql_snapshot_open(PG_FUNCTION_ARGS)
 	{
 		(void) add_part(0, subscriptions);
 		(void) add_part(0, paxos_internal_relid(PAXOS_STATES_TABLE));
+	}
+	for (int i = 0; paxos_server_tables[i] != NULL; i++)
+	{
+		Oid relid = paxos_internal_relid(paxos_server_tables[i]);
+
+		if (OidIsValid(relid) && has_rows(relid))
+			(void) add_part(0, relid);
 	}
 	(void) add_part(0, paxos_internal_relid("configuration"));
 	hold_log();

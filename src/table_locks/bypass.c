@@ -124,7 +124,7 @@ paxos_bypass_shmem_init(void)
 	bool found;
 
 	bypass =
-		ShmemInitStruct(paxos_shmem_name("paxos lock bypass"), paxos_bypass_shmem_size(), &found);
+		paxos_shmem_part("paxos lock bypass", paxos_bypass_shmem_size(), &found);
 	if (found)
 		return;
 	memset(bypass, 0, paxos_bypass_shmem_size());

@@ -836,7 +836,10 @@ apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxo
 
 	AtEOXact_GUC(true, nest_level);
 	if (paxos_applying && op->kind != PAXOS_DDL_RAISE && at_slot != PX_OPEN_SLOT)
+	{
 		paxos_queue_defines(at_slot);
+		pg_atomic_write_u64(&paxos_shared->defined_at, at_slot);
+	}
 }
 
 const char *

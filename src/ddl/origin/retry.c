@@ -633,7 +633,7 @@ look_anew(px_slot overtaken_by)
 	attempt.sent = 0;
 	AcceptInvalidationMessages();
 	PushActiveSnapshot(GetLatestSnapshot());
-	attempt.roles = paxos_replicated_roles(GetActiveSnapshot());
+	attempt.roles = paxos_roles_for_digest(GetActiveSnapshot());
 }
 
 /*

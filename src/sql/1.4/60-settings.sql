@@ -66,7 +66,8 @@ BEGIN
 
     CASE limited
     WHEN 'max_connections' THEN -- docs/operations.md has the formula
-        SELECT greatest(1 + 2 * server.node_connections + 2 * sum(paxos.try_setting(check_restart.name, value, s.name)::int), 4 * server.node_connections)
+        SELECT greatest(1 + 2 * server.node_connections + 2 * sum(paxos.try_setting(check_restart.name, value, s.name)::int),
+            CASE current_setting('paxos.max_databases') WHEN '0' THEN 4 ELSE 2 END * server.node_connections)
         INTO minimum FROM pg_settings s WHERE s.name IN ('reserved_connections', 'superuser_reserved_connections');
     WHEN 'max_worker_processes' THEN -- with the launcher of logical replication, and one worker that a node starts when it needs it
         minimum := server.workers + 2;

@@ -1,0 +1,24 @@
+/*
+ * errand.h
+ *	  Calling a function of this library in another database (base/errand.c).
+ */
+#ifndef PAXOS_BASE_ERRAND_H
+#define PAXOS_BASE_ERRAND_H
+
+/* It runs as the bootstrap superuser, in a transaction that is committed afterwards.  It may return NULL. */
+typedef char *(*PaxosErrand)(const void *argument);
+
+/*
+ * Has a worker call it in that database, whose cluster is given (-1: none).  The argument is copied, so it must not
+ * contain pointers.  Returns the result, palloc'd, and raises the errors.  If the caller fails, the worker is terminated.
+ */
+extern char *paxos_errand(int cluster, Oid database, PaxosErrand errand, const void *argument,
+						  Size size);
+
+/* The same in the database of a cluster. */
+extern char *paxos_errand_in(int cluster, PaxosErrand errand, const void *argument, Size size);
+
+/* In an errand: commits, and begins the next transaction. */
+extern void paxos_errand_commit(void);
+
+#endif /* PAXOS_BASE_ERRAND_H */

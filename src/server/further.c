@@ -1,0 +1,485 @@
+/*
+ * further.c
+ *	  What is done inside of a further database, for the steward or for a session of another database.
+ *
+ * Its cluster begins with the server that has created it.  Every other server adds itself, as an administrator would add it: so the
+ * way in is the same for one that was there, one that was down, and one that is new.  Members are told apart by their names,
+ * which are those in the root.  Node ids are each cluster's own.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "access/htup_details.h"
+#include "access/xact.h"
+#include "catalog/pg_database.h"
+#include "catalog/pg_type.h"
+#include "commands/extension.h"
+#include "executor/spi.h"
+#include "miscadmin.h"
+#include "storage/lmgr.h"
+#include "utils/builtins.h"
+#include "utils/guc.h"
+
+#include "admin/form.h"
+#include "admin/form_node.h"
+#include "admin/leave.h"
+#include "base/errand.h"
+#include "base/error.h"
+#include "base/own_objects.h"
+#include "base/places.h"
+#include "base/require.h"
+#include "base/settings.h"
+#include "base/sleep.h"
+#include "base/sql_function.h"
+#include "base/stand_aside.h"
+#include "base/subtransaction.h"
+#include "keyed/submit.h"
+#include "replicated/closed.h"
+#include "replicated/database.h"
+#include "roles/deparse.h"
+#include "server/further.h"
+#include "server/standing.h"
+#include "tables/table.h"
+
+PG_FUNCTION_INFO_V1(paxos_sql_admit);
+
+#define LOOK_MS 2
+#define START_US UINT64CONST(30000000)
+#define ADMIT_TIMEOUT_MS 60000
+
+typedef struct Task
+{
+	PaxosRootView root;
+	bool anew;
+	px_slot base;
+} Task;
+
+char *
+paxos_server_query(const char *sql, int n, const char *const *params)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	Oid *types = palloc(sizeof(Oid) * (n + 1));
+	Datum *values = palloc(sizeof(Datum) * (n + 1));
+	char *result = NULL;
+
+	for (int i = 0; i < n; i++)
+	{
+		types[i] = TEXTOID;
+		values[i] = CStringGetTextDatum(params[i]);
+	}
+	SPI_connect();
+	if (SPI_execute_with_args(sql, n, types, values, NULL, false, 0) < 0)
+		elog(ERROR, "could not execute \"%s\"", sql);
+	if (SPI_tuptable != NULL && SPI_processed > 0)
+		result = SPI_getvalue(SPI_tuptable->vals[0], SPI_tuptable->tupdesc, 1);
+	result = result != NULL ? MemoryContextStrdup(caller, result) : NULL;
+	SPI_finish();
+	return result;
+}
+
+static char *
+query(const char *sql)
+{
+	return paxos_server_query(sql, 0, NULL);
+}
+
+static char *
+extension_schema(void)
+{
+	return query("SELECT nspname FROM pg_catalog.pg_extension e JOIN pg_catalog.pg_namespace n"
+				 " ON n.oid OPERATOR(pg_catalog.=) extnamespace WHERE extname OPERATOR(pg_catalog.=) 'paxos_ext'");
+}
+
+void
+paxos_root_view(PaxosRootView *root)
+{
+	PaxosStanding standing = paxos_standing_in(PAXOS_ROOT);
+	ListCell *lc;
+
+	memset(root, 0, sizeof(*root));
+	namestrcpy(&root->schema, extension_schema());
+	root->self = standing.self;
+	root->first = standing.leader;
+	root->members.slot = standing.config.slot;
+	foreach (lc, paxos_node_members())
+		root->members.m[root->members.n++] = *(PaxosMember *) lfirst(lc);
+}
+
+static const PaxosMember *
+own_member(const PaxosRootView *root)
+{
+	for (int i = 0; i < root->members.n; i++)
+	{
+		if (root->members.m[i].node == root->self)
+			return &root->members.m[i];
+	}
+	ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					errmsg("this node is not a member of the cluster")));
+}
+
+static PaxosPlace
+place_of(int cluster)
+{
+	PaxosPlace place;
+
+	if (!paxos_place_get(cluster, &place))
+		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_DATABASE),
+						errmsg("the database has been dropped concurrently")));
+	return place;
+}
+
+static char *
+send(int cluster, PaxosErrand errand, const PaxosRootView *root, bool anew, px_slot base)
+{
+	Task *task = palloc(sizeof(Task));
+
+	*task = (Task){*root, anew, base};
+	return paxos_errand(cluster, place_of(cluster).database, errand, task, sizeof(Task));
+}
+
+/* ---- before it has a cluster ---- */
+
+static char *
+own_number(void)
+{
+	return OidIsValid(paxos_internal_relid("further_database"))
+			   ? query("SELECT number FROM paxos.further_database f, pg_database d"
+					   " WHERE datname = current_database() AND f.name = datname")
+			   : NULL;
+}
+
+/* What initdb has made has lower OIDs. */
+static char *
+inspect(const void *argument)
+{
+	char *number = own_number();
+
+	if (number != NULL)
+		return number;
+	return query("SELECT -(EXISTS (SELECT FROM pg_depend WHERE objid >= 16384)"
+				 " OR EXISTS (SELECT FROM pg_namespace WHERE oid >= 16384 AND nspname !~ '^pg_')"
+				 " OR EXISTS (SELECT FROM pg_largeobject_metadata)"
+				 " OR EXISTS (SELECT FROM pg_publication)"
+				 " OR EXISTS (SELECT FROM pg_stat_activity WHERE datname = current_database()"
+				 "  AND backend_type = 'client backend' AND application_name !~ '^paxos'))::int");
+}
+
+int64
+paxos_further_inspect(Oid database)
+{
+	return strtoi64(paxos_errand(-1, database, inspect, NULL, 0), NULL, 10);
+}
+
+/* A copy of a replicated database has the identity and the log of its template. */
+static char *
+prepare(const void *argument)
+{
+	const char *schema = quote_identifier(NameStr(((const Task *) argument)->root.schema));
+	PaxosPlace place = place_of(paxos_cluster);
+	const char *params[] = {psprintf(INT64_FORMAT, place.number), NameStr(place.name)};
+	char *number = own_number();
+
+	if (number != NULL && strcmp(number, params[0]) == 0)
+		return NULL;
+	if (extension_schema() != NULL)
+	{
+		(void) query("ALTER EXTENSION paxos_ext UPDATE");
+		paxos_leave_here(true);
+	}
+	else
+	{
+		(void) query(psprintf("CREATE SCHEMA IF NOT EXISTS %s", schema));
+		(void) query(psprintf("CREATE EXTENSION paxos_ext SCHEMA %s", schema));
+		(void) query(psprintf("GRANT USAGE ON SCHEMA %s TO PUBLIC", schema));
+	}
+	(void) query("DELETE FROM paxos.further_database");
+	(void) paxos_server_query("INSERT INTO paxos.further_database VALUES ($1::bigint, $2)", 2, params);
+	if (query("SELECT 1 WHERE has_database_privilege('" PAXOS_PEER_ROLE
+			  "', current_database(), 'CONNECT')") == NULL)
+		(void) query(psprintf("GRANT CONNECT ON DATABASE %s TO " PAXOS_PEER_ROLE,
+							  quote_identifier(NameStr(place.name))));
+	paxos_set_closed(!place.founder);
+	ForceSyncCommit();
+	return NULL;
+}
+
+void
+paxos_further_prepare(int cluster, const PaxosRootView *root)
+{
+	PaxosPlace place = place_of(cluster);
+
+	(void) send(cluster, prepare, root, false, 0);
+	place.prepared = true;
+	paxos_place_update(cluster, &place);
+	(void) paxos_place_start_workers(cluster);
+}
+
+/* ---- founding and joining ---- */
+
+static void
+await_start(bool needs_leader)
+{
+	px_usec deadline = paxos_now_us() + START_US;
+
+	while (needs_leader ? !*(volatile bool *) &paxos_shared->reaches_leader
+						: paxos_standing_in(paxos_cluster).membership < PAXOS_NO_CLUSTER)
+	{
+		if (paxos_now_us() > deadline)
+			ereport(ERROR, (errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
+							errmsg("the workers of database \"%s\" have not started", paxos_database),
+							errhint("Check the server log, and max_worker_processes.")));
+		(void) paxos_place_start_workers(paxos_cluster);
+		PAXOS_SLEEP(LOOK_MS, "PaxosStart");
+	}
+}
+
+static char *
+found(const void *argument)
+{
+	const PaxosMember *self = own_member(&((const Task *) argument)->root);
+	const char *params[] = {paxos_conninfo_for(self->conninfo, paxos_database), self->name};
+	const char *schema = quote_identifier(extension_schema());
+
+	await_start(false);
+	(void) paxos_server_query(
+		psprintf("SELECT %s.paxos_create_cluster(ARRAY[$1], ARRAY[$2])", schema), 2, params);
+	paxos_errand_commit();
+	await_start(true);
+
+	/* As in a superuser's session, which is what the conversion is made for. */
+	paxos_refuses_user_code = false;
+	(void) query(psprintf("SELECT %s.paxos_replicate_database()", schema));
+	return NULL;
+}
+
+void
+paxos_further_found(int cluster, const PaxosRootView *root)
+{
+	(void) send(cluster, found, root, false, 0);
+}
+
+/*
+ * paxos.admit(number, conninfo, name, voter): a server comes as a new node, in place of any member of its name or address.
+ * Without an address, it only asks whether that would be possible.
+ */
+Datum
+paxos_sql_admit(PG_FUNCTION_ARGS)
+{
+	PaxosMemberList members;
+	PaxosPlace place;
+	px_node replaces = 0;
+	char *conninfo;
+	char *name;
+
+	paxos_require_argument(fcinfo, 0, "number");
+	paxos_require_argument(fcinfo, 2, "name");
+	paxos_require_argument(fcinfo, 3, "voter");
+	if (!paxos_place_get(paxos_cluster, &place) || place.number != PG_GETARG_INT64(0) ||
+		!paxos_database_replicated())
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("this node does not have that database yet")));
+	paxos_members_begin_change("paxos.admit()");
+	LockDatabaseObject(DatabaseRelationId, MyDatabaseId, 0, ExclusiveLock); /* one at a time */
+	paxos_members_now(&members);
+	if (PG_ARGISNULL(1))
+		PG_RETURN_VOID();
+	conninfo = text_to_cstring(PG_GETARG_TEXT_PP(1));
+	name = text_to_cstring(PG_GETARG_TEXT_PP(2));
+	for (int i = 0; i < members.n; i++)
+	{
+		if (strcmp(members.m[i].name, name) == 0 || strcmp(members.m[i].conninfo, conninfo) == 0)
+			replaces = members.m[i].node;
+	}
+	(void) paxos_member_add(conninfo, name, PG_GETARG_BOOL(3), replaces);
+	PG_RETURN_VOID();
+}
+
+/* Returns why not, or NULL. */
+static char *
+ask_to_admit(const PaxosMember *sponsor, const PaxosMember *self, bool only_ask)
+{
+	const char *params[] = {psprintf(INT64_FORMAT, place_of(paxos_cluster).number),
+							only_ask ? NULL : paxos_conninfo_for(self->conninfo, paxos_database),
+							self->name, self->voter || self->joining ? "true" : "false"};
+	char *error = NULL;
+	PaxosConn *conn =
+		paxos_form_connect(paxos_conninfo_for(sponsor->conninfo, paxos_database), &error);
+	PGresult *result;
+
+	if (conn == NULL)
+		return error;
+	result = paxos_conn_query(conn, "SELECT paxos.admit($1::bigint, $2::text, $3::text, $4::boolean)",
+							  4, params, ADMIT_TIMEOUT_MS, &error);
+	error = result != NULL ? NULL : error;
+	PQclear(result);
+	paxos_conn_close(conn);
+	return error;
+}
+
+static void
+find_sponsor(const PaxosRootView *root, bool only_ask)
+{
+	char *why = NULL;
+
+	for (int i = 0; i < 2 * root->members.n; i++)
+	{
+		const PaxosMember *m = &root->members.m[i % root->members.n];
+		char *error;
+
+		if (m->node == root->self || (m->node == root->first) != (i < root->members.n))
+			continue;
+		error = ask_to_admit(m, own_member(root), only_ask);
+		if (error == NULL)
+			return;
+		if (why == NULL)
+			why = psprintf("member \"%s\": %s", m->name, error);
+	}
+	ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
+					errmsg("no member has added this node: %s",
+						   why != NULL ? why : "there is no other")));
+}
+
+/* Without a cluster that works, the tables that it would drop may be the last copy. */
+static char *
+join(const void *argument)
+{
+	const Task *task = argument;
+
+	if (own_number() == NULL)
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("the database has been taken out of its cluster on this node")));
+	if (task->anew)
+	{
+		find_sponsor(&task->root, true);
+		paxos_leave_here(false);
+		paxos_errand_commit();
+	}
+	await_start(false);
+	find_sponsor(&task->root, false);
+	return NULL;
+}
+
+void
+paxos_further_join(int cluster, const PaxosRootView *root, bool anew)
+{
+	(void) send(cluster, join, root, anew, 0);
+}
+
+/* ---- members follow the root's ---- */
+
+static const PaxosMember *
+counterpart(const PaxosMember *m, const PaxosRootView *root)
+{
+	const PaxosMember *by_name = NULL;
+
+	for (int i = 0; i < root->members.n; i++)
+	{
+		const PaxosMember *r = &root->members.m[i];
+
+		if (strcmp(paxos_conninfo_for(r->conninfo, paxos_database), m->conninfo) == 0)
+			return r;
+		if (strcmp(r->name, m->name) == 0)
+			by_name = r;
+	}
+	return by_name;
+}
+
+/* One that is to get a vote gets it when it has caught up. */
+static bool
+follow(PaxosMemberList *wanted, PaxosMember *m, const PaxosRootView *root)
+{
+	const PaxosMember *r = counterpart(m, root);
+	PaxosMember before = *m;
+
+	if (r == NULL)
+	{
+		memmove(m, m + 1, (&wanted->m[--wanted->n] - m) * sizeof(*m));
+		return true;
+	}
+	memset(m->name, 0, sizeof(m->name));
+	memset(m->conninfo, 0, sizeof(m->conninfo));
+	strlcpy(m->name, r->name, sizeof(m->name));
+	strlcpy(m->conninfo, paxos_conninfo_for(r->conninfo, paxos_database), sizeof(m->conninfo));
+	m->voter &= r->voter || r->joining;
+	m->joining = !m->voter && (r->voter || r->joining);
+	return memcmp(m, &before, sizeof(before)) != 0;
+}
+
+static char *
+align(const void *argument)
+{
+	const Task *task = argument;
+	PaxosMemberList before;
+	PaxosMemberList wanted;
+
+	paxos_require_member();
+	paxos_members_now(&before);
+	if (before.slot != task->base)
+		return "";
+	wanted = before;
+	for (int i = 0; i < wanted.n; i++)
+	{
+		if (!follow(&wanted, &wanted.m[i], &task->root))
+			continue;
+		(void) paxos_members_propose(&before, &wanted, false);
+		return "";
+	}
+	return NULL;
+}
+
+bool
+paxos_further_align(int cluster, const PaxosRootView *root, px_slot base)
+{
+	return send(cluster, align, root, false, base) != NULL;
+}
+
+/* ---- the rest ---- */
+
+static void
+drop_extension(void *arg)
+{
+	(void) query("DROP EXTENSION paxos_ext");
+}
+
+/* Only the founder had anything in it before. */
+static char *
+give_back(const void *argument)
+{
+	if (own_number() == NULL)
+		return NULL;
+	paxos_leave_here(place_of(paxos_cluster).founder);
+	paxos_set_closed(false);
+	(void) query("DELETE FROM paxos.further_database");
+	paxos_errand_commit();
+	(void) paxos_catch_error(drop_extension, NULL);
+	return NULL;
+}
+
+void
+paxos_further_give_back(int cluster)
+{
+	(void) paxos_errand_in(cluster, give_back, NULL, 0);
+}
+
+static char *
+send_privileges(const void *argument)
+{
+	PaxosCommand command = {.kind = PAXOS_COMMAND_DDL};
+	PaxosRoleDescription d = {0};
+	PaxosCommandResult result;
+
+	paxos_require_member();
+	paxos_describe_privileges(&d);
+	command.u.ddl = paxos_role_op("privileges on the database", d.changes, true);
+	(void) paxos_submit_command(&command, &result);
+	if (result.failed)
+		paxos_result_raise(&result);
+	return NULL;
+}
+
+void
+paxos_further_send_privileges(int cluster)
+{
+	(void) paxos_errand_in(cluster, send_privileges, NULL, 0);
+}

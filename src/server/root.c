@@ -1,0 +1,278 @@
+/*
+ * root.c
+ *	  What a statement about a database does in the root: it asks the members, sends its step, and waits until they have followed.
+ *
+ * A member that cannot be reached has no say, and is not waited for.  Its steward follows later, or raises an alarm.
+ *
+ * No state.
+ */
+#include "postgres.h"
+
+#include "miscadmin.h"
+#include "utils/builtins.h"
+
+#include "admin/ask_members.h"
+#include "base/errand.h"
+#include "base/error.h"
+#include "base/places.h"
+#include "base/require.h"
+#include "base/settings.h"
+#include "base/sleep.h"
+#include "keyed/submit.h"
+#include "server/root.h"
+#include "server/standing.h"
+#include "session/wait.h"
+
+#define APPLICATION PAXOS_STATEMENT_APPLICATION "database"
+
+/* As long as PostgreSQL waits for the sessions of a database to end. */
+#define SESSIONS_US UINT64CONST(5000000)
+#define SESSIONS_LOOK_MS 100
+
+#define FOLLOW_US UINT64CONST(15000000)
+
+/* The options of CREATE DATABASE that make another like it.  Some columns are missing in older versions of PostgreSQL. */
+#define OPTIONS_QUERY                                                                                  \
+	"SELECT format('ENCODING %L LC_COLLATE %L LC_CTYPE %L', pg_encoding_to_char(encoding),"            \
+	" datcollate, datctype) || CASE datlocprovider"                                                    \
+	" WHEN 'i' THEN format(' LOCALE_PROVIDER icu ICU_LOCALE %L', coalesce(j->>'daticulocale', j->>'datlocale'))" \
+	" WHEN 'b' THEN format(' LOCALE_PROVIDER builtin BUILTIN_LOCALE %L', j->>'datlocale')"             \
+	" ELSE ' LOCALE_PROVIDER libc' END || coalesce(' ICU_RULES ' || quote_literal(j->>'daticurules'), '')" \
+	" FROM pg_database d, to_jsonb(d) j WHERE d.oid = $1::oid"
+
+typedef struct Change
+{
+	PaxosServerOp op; /* without texts */
+	bool force;
+	NameData user;
+} Change;
+
+bool
+paxos_root_submit(PaxosServerOp op)
+{
+	PaxosCommand command = {.kind = PAXOS_COMMAND_SERVER, .u.server = op};
+	PaxosCommandResult result;
+
+	paxos_require_tables();
+	(void) paxos_submit_command(&command, &result);
+	if (result.failed)
+		paxos_result_raise(&result);
+	return result.applied;
+}
+
+/* Returns a question with its answer for each member. */
+static PaxosQuestion *
+ask_all(const char *query, int n_params, const char *const *params, int *n)
+{
+	List *members = paxos_node_members();
+	PaxosQuestion *questions = palloc0(sizeof(PaxosQuestion) * PX_MAX_MEMBERS);
+
+	*n = list_length(members);
+	for (int i = 0; i < *n; i++)
+		questions[i] = (PaxosQuestion){list_nth(members, i), query, n_params, params};
+	paxos_ask_members(questions, *n, APPLICATION);
+	return questions;
+}
+
+static void
+raise_objection(const PaxosQuestion *q)
+{
+	ereport(ERROR, (errcode(q->sqlstate), errmsg_internal("%s", q->error),
+					errdetail("Member \"%s\" has answered so.%s%s", q->member->name,
+							  q->detail != NULL ? "  " : "", q->detail != NULL ? q->detail : "")));
+}
+
+/* A member that is starting or stopping answers with an error, too. */
+static bool
+objects(const PaxosQuestion *q)
+{
+	return q->error != NULL && q->sent && q->sqlstate != 0 &&
+		   ERRCODE_TO_CATEGORY(q->sqlstate) != ERRCODE_OPERATOR_INTERVENTION;
+}
+
+int
+paxos_root_require_room(int wanted, const char *name, bool converts, int *voters)
+{
+	const char *params[] = {name, converts ? "true" : "false",
+							psprintf("%d", list_length(paxos_node_members()))};
+	int least = PAXOS_MAX_PLACES;
+	int n;
+	PaxosQuestion *q =
+		ask_all("SELECT paxos.database_room($1::text, $2::boolean, $3::int)", 3, params, &n);
+
+	*voters = 0;
+	for (int i = 0; i < n; i++)
+	{
+		if (objects(&q[i]))
+			raise_objection(&q[i]);
+		if (q[i].error != NULL)
+			continue;
+		*voters += q[i].member->voter;
+		least = Min(least, atoi(q[i].values[0]));
+		if (least < wanted)
+			paxos_refuse_for_room(psprintf("Member \"%s\"", q[i].member->name), least);
+	}
+	return least;
+}
+
+void
+paxos_root_await_members(int64 number)
+{
+	const char *params[] = {psprintf(INT64_FORMAT, number),
+							psprintf(UINT64_FORMAT, paxos_applied_here()),
+							psprintf("%d", paxos_connect_timeout_ms / 2)};
+	px_usec deadline = paxos_now_us() + FOLLOW_US;
+	List *members = paxos_node_members();
+
+	while (members != NIL)
+	{
+		PaxosQuestion q[PX_MAX_MEMBERS];
+		int n = list_length(members);
+
+		for (int i = 0; i < n; i++)
+			q[i] = (PaxosQuestion){list_nth(members, i),
+								   "SELECT paxos.await_database($1::bigint, $2::bigint, $3::int)", 3,
+								   params};
+		paxos_ask_members(q, n, APPLICATION);
+		members = NIL;
+		for (int i = 0; i < n; i++)
+		{
+			if (q[i].error != NULL || q[i].values[0] == NULL)
+				continue;
+			if (paxos_now_us() < deadline)
+				members = lappend(members, unconstify(PaxosMember *, q[i].member));
+			else
+				ereport(WARNING,
+						(errmsg("member \"%s\" has not followed yet", q[i].member->name),
+						 q[i].values[0][0] != '\0' ? errdetail_internal("%s", q[i].values[0]) : 0,
+						 errhint("It goes on trying.  See paxos.cluster_databases.")));
+		}
+	}
+}
+
+/* ---- errands ---- */
+
+static char *
+catch_up(const void *argument)
+{
+	PaxosRootView root;
+	char *hex = palloc0(2 * sizeof(root) + 1);
+
+	paxos_require_tables();
+	paxos_wait_applied(paxos_wait_read_index());
+	paxos_root_view(&root);
+	(void) hex_encode((const char *) &root, sizeof(root), hex);
+	return hex;
+}
+
+void
+paxos_root_catch_up(PaxosRootView *root)
+{
+	const char *hex = paxos_errand_in(PAXOS_ROOT, catch_up, NULL, 0);
+
+	(void) hex_decode(hex, 2 * sizeof(*root), (char *) root);
+}
+
+static char *
+list(const void *argument)
+{
+	const PaxosPlace *place = argument;
+	const char *params[] = {psprintf("%u", place->database)};
+	PaxosServerOp op = {.step = place->existed ? PAXOS_SERVER_CONVERT : PAXOS_SERVER_CREATE,
+						.number = place->number,
+						.name = NameStr(place->name),
+						.options = paxos_server_query(OPTIONS_QUERY, 1, params)};
+	PaxosListing listing;
+	int voters;
+
+	op.is_template =
+		paxos_server_query("SELECT datistemplate FROM pg_database WHERE oid = $1::oid", 1, params)[0] ==
+		't';
+	op.connection_limit =
+		atoi(paxos_server_query("SELECT datconnlimit FROM pg_database WHERE oid = $1::oid", 1, params));
+	paxos_listing_read(&listing);
+	op.room = paxos_root_require_room(listing.n + 1, op.name, place->existed, &voters);
+	if (paxos_root_submit(op))
+		return psprintf("%d", voters);
+	paxos_listing_read(&listing);
+	if (paxos_listed(&listing, 0, op.name) == NULL && listing.n >= op.room)
+		paxos_refuse_for_room("The cluster", op.room);
+	ereport(ERROR, (errcode(ERRCODE_DUPLICATE_DATABASE),
+					errmsg("database \"%s\" already exists", op.name)));
+}
+
+int
+paxos_root_list(int cluster)
+{
+	PaxosPlace place;
+
+	(void) paxos_place_get(cluster, &place);
+	return atoi(paxos_errand_in(PAXOS_ROOT, list, &place, sizeof(place)));
+}
+
+static void
+require_unused(const Change *c)
+{
+	const char *params[] = {psprintf(INT64_FORMAT, c->op.number), c->force ? NameStr(c->user) : NULL};
+	px_usec deadline = paxos_now_us() + SESSIONS_US;
+
+	for (;;)
+	{
+		const PaxosQuestion *objection = NULL;
+		int n;
+		PaxosQuestion *q = ask_all("SELECT paxos.check_drop($1::bigint, $2::name)", 2, params, &n);
+
+		for (int i = 0; i < n; i++)
+			objection = objects(&q[i]) ? &q[i] : objection;
+		if (objection == NULL)
+			return;
+		if (objection->sqlstate != ERRCODE_OBJECT_IN_USE || paxos_now_us() > deadline)
+			raise_objection(objection);
+		PAXOS_SLEEP(SESSIONS_LOOK_MS, "PaxosDatabase");
+	}
+}
+
+static char *
+change(const void *argument)
+{
+	const Change *c = argument;
+
+	if (c->op.step == PAXOS_SERVER_DROP)
+		require_unused(c);
+	if (!paxos_root_submit(c->op))
+		ereport(ERROR,
+				(errcode(ERRCODE_UNDEFINED_DATABASE),
+				 c->op.step == PAXOS_SERVER_READY
+					 ? errmsg("the other members have given up the database")
+					 : errmsg("the database has been dropped concurrently")));
+	paxos_root_await_members(c->op.number);
+	return NULL;
+}
+
+static void
+send_change(Change c)
+{
+	(void) paxos_errand_in(PAXOS_ROOT, change, &c, sizeof(c));
+}
+
+void
+paxos_root_ready(int64 number)
+{
+	send_change((Change){{PAXOS_SERVER_READY, number}});
+}
+
+void
+paxos_root_alter(int64 number, bool is_template, int32 connection_limit)
+{
+	send_change((Change){{PAXOS_SERVER_ALTER, number, .is_template = is_template,
+						  .connection_limit = connection_limit}});
+}
+
+void
+paxos_root_drop(int64 number, bool force)
+{
+	Change c = {{PAXOS_SERVER_DROP, number}, force};
+
+	namestrcpy(&c.user, superuser() ? "" : GetUserNameFromId(GetUserId(), false));
+	send_change(c);
+}

@@ -1,0 +1,44 @@
+/*
+ * standing.h
+ *	  How this node stands in each database of a replicated server (server/standing.c).
+ */
+#ifndef PAXOS_SERVER_STANDING_H
+#define PAXOS_SERVER_STANDING_H
+
+#include "base/shmem.h"
+#include "replicated/server.h"
+
+typedef struct PaxosStanding
+{
+	PaxosMembership membership;
+	px_node self;
+	px_config config;
+	px_node leader;
+	uint32 leader_address; /* paxos_conninfo_hash() of another node that leads */
+	px_slot applied;
+	bool has_data; /* or it is a witness that has caught up */
+	bool usable;
+	int n_alarms;                 /* without those of a kind that the root has, too */
+	char alarm[PAXOS_ERROR_TEXT]; /* the first */
+} PaxosStanding;
+
+extern PaxosStanding paxos_standing_in(int cluster);
+
+/* For how many further databases this server has shared memory, workers and connections, in a cluster of that size. */
+extern int paxos_room_for_databases(int members);
+extern void paxos_refuse_for_room(const char *where, int room) pg_attribute_noreturn();
+
+/* A member's connection string, for another database. */
+extern char *paxos_conninfo_for(const char *conninfo, const char *database);
+
+/* Why the steward does not get on with that database.  NULL: it does. */
+extern void paxos_problem_set(int64 number, const char *text);
+extern char *paxos_problem_of(int64 number);
+
+/* Does this node have what the root's log says of that database, or lack it if that is gone? */
+extern bool paxos_is_in_line(int64 number);
+
+extern void paxos_problems_shmem_request(void);
+extern void paxos_problems_shmem_init(void);
+
+#endif /* PAXOS_SERVER_STANDING_H */
