@@ -42,7 +42,7 @@
 #define USER_TABLE_QUERY                                                                  \
 	"SELECT c.oid::regclass FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace " \
 	"WHERE relkind IN ('r', 'p', 'm') AND relpersistence <> 't' "                         \
-	"AND nspname NOT IN ('pg_catalog', 'information_schema', 'paxos') LIMIT 1"
+	"AND nspname NOT IN ('pg_catalog', 'information_schema') LIMIT 1"
 
 static Sponsor sponsor;
 static Preparation preparation;
@@ -167,7 +167,7 @@ check_no_table_is_in_the_way(void)
 			 "this server has tables with the same names as those of the cluster");
 }
 
-/* The node takes over an empty database of such a name, and leaves any other alone. */
+/* The node takes over an empty database of such a name, or one that it has left, and leaves any other alone. */
 static void
 check_no_database_is_in_the_way(void)
 {
@@ -179,8 +179,9 @@ check_no_database_is_in_the_way(void)
 		const char *error;
 		PGconn *conn = try_connect(
 			format("%sdbname=%s", conninfo_of(server.conn), quote_conninfo(name)), &error);
-		const char *table =
-			conn != NULL ? query_value(conn, USER_TABLE_QUERY, NO_PARAMETERS) : NULL;
+		const char *table = conn != NULL && extension_schema(conn) == NULL
+								? query_value(conn, USER_TABLE_QUERY, NO_PARAMETERS)
+								: NULL;
 
 		PQfinish(conn);
 		if (table != NULL)

@@ -252,7 +252,7 @@ gets_vote(void)
 static void
 wait_step(const void *argument)
 {
-	wait_until_caught_up(false);
+	wait_until_rejoined(false);
 	if (gets_vote())
 		wait_until_caught_up(true);
 }

@@ -116,7 +116,7 @@ read_progress(const char *database, const char **problem, bool *is_dropped)
 }
 
 static void
-wait_for_database(const char *database, bool voter)
+wait_for_database(const char *database, bool voter, bool is_rejoining)
 {
 	const char *where = database != NULL ? format(" in database \"%s\"", one_line(database)) : "";
 	bool terminal = isatty(STDERR_FILENO);
@@ -160,7 +160,9 @@ wait_for_database(const char *database, bool voter)
 			fputc('\n', stderr);
 		if (done)
 			break;
-		if (equal(state, "fenced") || equal(state, "removed"))
+
+		/* A member of the root adds itself again to a further database that has removed it. */
+		if (equal(state, "fenced") ? !is_rejoining : equal(state, "removed") && database == NULL)
 			fail(EXIT_ERROR, field(row, 0, "why"), "Run \"paxosctl doctor\".", "this node was %s%s",
 				 equal(state, "fenced") ? "quarantined" : "removed", where);
 		if (overdue)
@@ -173,15 +175,27 @@ wait_for_database(const char *database, bool voter)
 	}
 }
 
-void
-wait_until_caught_up(bool voter)
+static void
+wait_for_all(bool voter, bool is_rejoining)
 {
 	PGresult *further;
 
-	wait_for_database(NULL, voter);
+	wait_for_database(NULL, voter, false);
 	if (!equal(server_setting("paxos.witness"), "on"))
 		execute(server.conn, "SELECT %sbarrier()", function_prefix(server.conn));
 	further = further_databases(server.conn);
 	for (int i = 0; i < PQntuples(further); i++)
-		wait_for_database(field(further, i, "name"), voter);
+		wait_for_database(field(further, i, "name"), voter, is_rejoining);
+}
+
+void
+wait_until_caught_up(bool voter)
+{
+	wait_for_all(voter, false);
+}
+
+void
+wait_until_rejoined(bool voter)
+{
+	wait_for_all(voter, true);
 }
