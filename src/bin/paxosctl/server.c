@@ -307,7 +307,7 @@ max_databases(PGconn *conn)
 		0, "setting");
 }
 
-/* NULL if the server can have no further databases.  SHOW would answer with the current database. */
+/* The only database in paxos.database; NULL if it lists several.  SHOW would answer with the current database. */
 static const char *
 root_database(void)
 {
@@ -315,7 +315,7 @@ root_database(void)
 		query_value(server.conn, "SELECT reset_val FROM pg_settings WHERE name = 'paxos.database'",
 					NO_PARAMETERS);
 
-	if (list == NULL || max_databases(server.conn) == 0)
+	if (list == NULL)
 		return NULL;
 	list = trimmed(list);
 	if (list[0] == '"' && strchr(list + 1, '"') == list + strlen(list) - 1)
