@@ -451,7 +451,7 @@ paxos_detach_database(PG_FUNCTION_ARGS)
 	if (paxos_place_of_database(MyDatabaseId) >= 0)
 	{
 		paxos_own_table_clear("further_database");
-		paxos_place_release(paxos_place_of_database(MyDatabaseId));
+		paxos_place_free(paxos_place_of_database(MyDatabaseId));
 	}
 	PG_RETURN_VOID();
 }

@@ -98,7 +98,7 @@ paxos_cluster_find(const char *database)
 char *
 paxos_cluster_database(int cluster)
 {
-	PaxosPlace place;
+	PaxosDatabasePlace place;
 
 	if (!PaxosIsFurther(cluster))
 		return databases[cluster];

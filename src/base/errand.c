@@ -237,7 +237,7 @@ paxos_errand(int cluster, Oid database, PaxosErrand errand, const void *argument
 char *
 paxos_errand_in(int cluster, PaxosErrand errand, const void *argument, Size size)
 {
-	PaxosPlace place;
+	PaxosDatabasePlace place;
 
 	if (!paxos_place_get(cluster, &place))
 		place.database = get_database_oid(paxos_cluster_database(cluster), false);

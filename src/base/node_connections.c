@@ -46,7 +46,7 @@ paxos_node_connections(int cluster, bool *known)
 	PaxosShared *shared = paxos_shared_of(cluster);
 	LWLock *lock = paxos_lock_of(cluster, PAXOS_LWLOCK_IDENTITY);
 	PaxosMembership membership;
-	PaxosPlace place;
+	PaxosDatabasePlace place;
 	int members;
 
 	/* It has the members of its root, or is about to. */

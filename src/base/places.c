@@ -44,13 +44,13 @@
 typedef struct PlacesFile
 {
 	uint32 format;
-	PaxosPlace places[PAXOS_MAX_PLACES];
+	PaxosDatabasePlace places[PAXOS_MAX_PLACES];
 	pg_crc32c crc;
 } PlacesFile;
 
 typedef struct Slot
 {
-	PaxosPlace place;
+	PaxosDatabasePlace place;
 	uint32 token;
 	int workers; /* how many have been registered with this token */
 	int users;   /* processes that point into it */
@@ -108,7 +108,7 @@ read_file(PlacesFile *file)
 
 /* Writes all places with this one changed, and then publishes it.  Needs change_lock. */
 static void
-record(int cluster, const PaxosPlace *place)
+record(int cluster, const PaxosDatabasePlace *place)
 {
 	PlacesFile file;
 	int fd;
@@ -195,7 +195,7 @@ find(const char *name, int64 number, Oid database)
 	LWLockAcquire(slots_lock, LW_SHARED);
 	for (int i = 0; i < paxos_n_places && cluster < 0; i++)
 	{
-		const PaxosPlace *p = &slots[i].place;
+		const PaxosDatabasePlace *p = &slots[i].place;
 
 		if (p->number != 0 && (p->number == number || p->database == database ||
 							   (name != NULL && strcmp(NameStr(p->name), name) == 0)))
@@ -224,7 +224,7 @@ paxos_place_of_database(Oid database)
 }
 
 bool
-paxos_place_get(int cluster, PaxosPlace *place)
+paxos_place_get(int cluster, PaxosDatabasePlace *place)
 {
 	if (!PaxosIsFurther(cluster))
 		return false;
@@ -268,7 +268,7 @@ disown_at_exit(int code, Datum arg)
 }
 
 int
-paxos_place_take(const PaxosPlace *place, bool is_owned)
+paxos_place_give(const PaxosDatabasePlace *place, bool is_owned)
 {
 	int cluster = -1;
 
@@ -310,7 +310,7 @@ paxos_place_disown(void)
 }
 
 void
-paxos_place_update(int cluster, const PaxosPlace *place)
+paxos_place_update(int cluster, const PaxosDatabasePlace *place)
 {
 	LWLockAcquire(change_lock, LW_EXCLUSIVE);
 	if (SLOT(cluster)->place.number == place->number)
@@ -319,9 +319,9 @@ paxos_place_update(int cluster, const PaxosPlace *place)
 }
 
 void
-paxos_place_release(int cluster)
+paxos_place_free(int cluster)
 {
-	static const PaxosPlace none = {0};
+	static const PaxosDatabasePlace none = {0};
 
 	paxos_place_stop_workers(cluster);
 	LWLockAcquire(change_lock, LW_EXCLUSIVE);

@@ -8,7 +8,7 @@
 #include "base/clusters.h"
 
 /* What survives a restart. */
-typedef struct PaxosPlace
+typedef struct PaxosDatabasePlace
 {
 	int64 number; /* as in paxos.server_database; 0: the place is free */
 	Oid database; /* which does not exist yet while it is being created */
@@ -18,7 +18,7 @@ typedef struct PaxosPlace
 	bool existed;  /* a user had made it on this server before */
 	bool prepared; /* it has the extension, so its workers may run */
 	bool ready;    /* the root's log has said so */
-} PaxosPlace;
+} PaxosDatabasePlace;
 
 /* In the postmaster, when the settings are known. */
 extern void paxos_places_count(void);
@@ -31,7 +31,7 @@ extern int paxos_place_numbered(int64 number);
 extern int paxos_place_of_database(Oid database);
 
 /* False if it is free, or that cluster has no place. */
-extern bool paxos_place_get(int cluster, PaxosPlace *place);
+extern bool paxos_place_get(int cluster, PaxosDatabasePlace *place);
 
 /* This process holds it until it ends.  False if it is free, or no longer has that name (NULL: any). */
 extern bool paxos_place_attach(int cluster, const char *name);
@@ -43,19 +43,19 @@ extern void paxos_place_check_worker(void);
  * Records a new one; 'owned': this session is at work on it, until it says otherwise or ends.  Returns its cluster; or -1 if none is
  * free at the moment, or one has that name.
  */
-extern int paxos_place_take(const PaxosPlace *place, bool owned);
+extern int paxos_place_give(const PaxosDatabasePlace *place, bool owned);
 extern bool paxos_place_is_owned(int cluster);
 extern void paxos_place_disown(void);
 
 /* Records a change, unless the place no longer has that number. */
-extern void paxos_place_update(int cluster, const PaxosPlace *place);
+extern void paxos_place_update(int cluster, const PaxosDatabasePlace *place);
 
 /* Starts those of its workers that are missing.  False if PostgreSQL has no room for one. */
 extern bool paxos_place_start_workers(int cluster);
 
 /* Its workers do not come back when they end. */
 extern void paxos_place_stop_workers(int cluster);
-extern void paxos_place_release(int cluster);
+extern void paxos_place_free(int cluster);
 
 /* Makes released places ready for their next database.  False if a process still holds one. */
 extern bool paxos_places_clean(void);

@@ -121,7 +121,7 @@ static void
 check_place(const Port *port, int cluster, int status)
 {
 	PaxosListing listing;
-	PaxosPlace place;
+	PaxosDatabasePlace place;
 	Oid role = status == STATUS_OK ? get_role_oid(port->user_name, true) : InvalidOid;
 
 	is_further = paxos_place_get(cluster, &place);

@@ -20,6 +20,7 @@
 
 #include "base/clusters.h"
 #include "base/settings.h"
+#include "base/shmem.h"
 #include "replicated/parts.h"
 #include "replicated/set_feature.h"
 #include "replicated/turn.h"

@@ -427,7 +427,7 @@ static bool
 is_overtaken(px_slot slot)
 {
 	PaxosListing listing;
-	PaxosPlace place;
+	PaxosDatabasePlace place;
 	const PaxosListed *row;
 
 	if (!paxos_listing_copy(&listing) || !paxos_place_get(paxos_cluster, &place))
@@ -462,7 +462,7 @@ paxos_order_describe(List *changes, Snapshot snapshot)
 {
 	int64 fence_epoch = paxos_epochs_read(snapshot).announced;
 	PaxosListing listing;
-	PaxosPlace place;
+	PaxosDatabasePlace place;
 	const PaxosListed *row = NULL;
 
 	if (paxos_listing_copy(&listing) && paxos_place_get(paxos_cluster, &place))

@@ -118,10 +118,10 @@ own_member(const PaxosRootView *root)
 					errmsg("this node is not a member of the cluster")));
 }
 
-static PaxosPlace
+static PaxosDatabasePlace
 place_of(int cluster)
 {
-	PaxosPlace place;
+	PaxosDatabasePlace place;
 
 	if (!paxos_place_get(cluster, &place))
 		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_DATABASE),
@@ -176,7 +176,7 @@ static char *
 prepare(const void *argument)
 {
 	const char *schema = quote_identifier(NameStr(((const Task *) argument)->root.schema));
-	PaxosPlace place = place_of(paxos_cluster);
+	PaxosDatabasePlace place = place_of(paxos_cluster);
 	const char *params[] = {psprintf(INT64_FORMAT, place.number), NameStr(place.name)};
 	char *number = own_number();
 
@@ -207,7 +207,7 @@ prepare(const void *argument)
 void
 paxos_further_prepare(int cluster, const PaxosRootView *root)
 {
-	PaxosPlace place = place_of(cluster);
+	PaxosDatabasePlace place = place_of(cluster);
 
 	(void) send(cluster, prepare, root, false, 0);
 	place.prepared = true;
@@ -267,7 +267,7 @@ Datum
 paxos_sql_admit(PG_FUNCTION_ARGS)
 {
 	PaxosMemberList members;
-	PaxosPlace place;
+	PaxosDatabasePlace place;
 	px_node replaces = 0;
 	char *conninfo;
 	char *name;

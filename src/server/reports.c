@@ -122,7 +122,7 @@ paxos_database_reports(PG_FUNCTION_ARGS)
 	{
 		Form_pg_database database = lfirst_form(lc);
 		const char *name = NameStr(database->datname);
-		PaxosPlace place = {0};
+		PaxosDatabasePlace place = {0};
 
 		(void) paxos_place_get(paxos_place_of_database(database->oid), &place);
 		if (database->oid != MyDatabaseId && paxos_listed(&listing, place.number, NULL) == NULL &&

@@ -176,7 +176,7 @@ paxos_root_catch_up(PaxosRootView *root)
 static char *
 list(const void *argument)
 {
-	const PaxosPlace *place = argument;
+	const PaxosDatabasePlace *place = argument;
 	const char *params[] = {psprintf("%u", place->database)};
 	PaxosServerOp op = {.step = place->existed ? PAXOS_SERVER_CONVERT : PAXOS_SERVER_CREATE,
 						.number = place->number,
@@ -204,7 +204,7 @@ list(const void *argument)
 int
 paxos_root_list(int cluster)
 {
-	PaxosPlace place;
+	PaxosDatabasePlace place;
 
 	(void) paxos_place_get(cluster, &place);
 	return atoi(paxos_errand_in(PAXOS_ROOT, list, &place, sizeof(place)));

@@ -62,7 +62,7 @@ paxos_standing_in(int cluster)
 {
 	const PaxosShared *shared = paxos_shared_of(cluster);
 	PaxosStanding s = {0};
-	PaxosPlace place;
+	PaxosDatabasePlace place;
 	bool reaches_leader;
 	bool stuck;
 
@@ -142,7 +142,7 @@ paxos_is_in_line(int64 number)
 	int cluster = paxos_place_numbered(number);
 	PaxosListing listing;
 	const PaxosListed *row;
-	PaxosPlace place;
+	PaxosDatabasePlace place;
 	HeapTuple tuple;
 
 	(void) paxos_listing_copy(&listing);

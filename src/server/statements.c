@@ -31,6 +31,7 @@
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "storage/procarray.h"
+#include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/guc_tables.h"
 #include "utils/inval.h"
@@ -75,7 +76,7 @@ typedef struct Making
 {
 	PaxosUtility *u; /* NULL: the database exists */
 	bool force;
-	PaxosPlace place;
+	PaxosDatabasePlace place;
 	int cluster;
 	PaxosRootView root;
 } Making;
@@ -135,7 +136,7 @@ settled_number(const char *name)
 	{
 		PaxosListing listing;
 		const PaxosListed *row;
-		PaxosPlace place = {0};
+		PaxosDatabasePlace place = {0};
 		char *problem;
 
 		(void) paxos_listing_copy(&listing);
@@ -182,7 +183,7 @@ take_place(Making *m)
 		(void) paxos_listing_copy(&listing);
 		if (listing.n >= room || paxos_now_us() > deadline)
 			paxos_refuse_for_room("This server", room);
-		if ((m->cluster = paxos_place_take(&m->place, true)) >= 0)
+		if ((m->cluster = paxos_place_give(&m->place, true)) >= 0)
 			return;
 		paxos_wake_steward();
 		sleep_briefly();

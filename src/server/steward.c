@@ -84,7 +84,7 @@ typedef struct Case
 	Memo *memo;
 	const PaxosListed *row; /* NULL: it is not listed */
 	int cluster;            /* -1: it has no place */
-	PaxosPlace place;
+	PaxosDatabasePlace place;
 } Case;
 
 static Memo memos[2 * PAXOS_MAX_PLACES];
@@ -185,7 +185,7 @@ create(Case *c)
 		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_DATABASE),
 						errmsg("a local database of this name is in the way; rename or drop it")));
 	rel = table_open(DatabaseRelationId, AccessShareLock);
-	c->place = (PaxosPlace){
+	c->place = (PaxosDatabasePlace){
 		.number = c->row->number,
 		.database = OidIsValid(namesake)
 						? namesake
@@ -194,7 +194,7 @@ create(Case *c)
 		.root_node = root.self,
 		.existed = OidIsValid(namesake)};
 	table_close(rel, AccessShareLock);
-	c->cluster = paxos_place_take(&c->place, false);
+	c->cluster = paxos_place_give(&c->place, false);
 	if (c->cluster < 0)
 		ereport(ERROR, (errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
 						paxos_place_named(name) >= 0
@@ -335,7 +335,7 @@ release(const Case *c)
 	paxos_journal_file_remove(c->place.database);
 	for (size_t i = 0; i < lengthof(files); i++)
 		(void) unlink(psprintf("paxos_ext.%s.%u", files[i], c->place.database));
-	paxos_place_release(c->cluster);
+	paxos_place_free(c->cluster);
 	busy = true;
 }
 
@@ -557,7 +557,7 @@ go_round(void)
 		return;
 	for (int cluster = paxos_n_clusters; cluster < PaxosAllClusters(); cluster++)
 	{
-		PaxosPlace place;
+		PaxosDatabasePlace place;
 
 		/* "paxosctl open" names a further database in paxos.database. */
 		if (paxos_place_get(cluster, &place) && paxos_cluster_named(NameStr(place.name)) < 0)

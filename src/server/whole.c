@@ -13,6 +13,7 @@
 #include "utils/builtins.h"
 
 #include "admin/form.h"
+#include "admin/form_node.h"
 #include "admin/leave.h"
 #include "base/errand.h"
 #include "base/error.h"
@@ -87,7 +88,7 @@ paxos_for_all_databases(PaxosForAll what, const char *conninfo, const char *name
 		 cluster < PaxosAllClusters() && paxos_cluster == PAXOS_ROOT && max_worker_processes > 0;
 		 cluster++)
 	{
-		PaxosPlace place;
+		PaxosDatabasePlace place;
 		ErrorContextCallback context = {error_context_stack, name_database, NameStr(place.name)};
 		char *answer;
 
@@ -123,7 +124,7 @@ paxos_further_await_members(void)
 		{
 			PaxosStanding root = paxos_standing_in(PAXOS_ROOT);
 			PaxosStanding s = paxos_standing_in(cluster);
-			PaxosPlace place;
+			PaxosDatabasePlace place;
 
 			if (!paxos_place_get(cluster, &place) || !place.ready || s.membership != PAXOS_MEMBER ||
 				(s.config.n_members <= root.config.n_members &&
