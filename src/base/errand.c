@@ -20,7 +20,6 @@
 #include "storage/proc.h"
 #include "storage/shm_mq.h"
 #include "tcop/tcopprot.h"
-#include "utils/guc.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
@@ -103,11 +102,37 @@ run(const char *segment)
 	pq_endmessage(&message);
 }
 
+static void
+send_field(StringInfo message, char field, const char *text)
+{
+	if (text == NULL)
+		return;
+	pq_sendbyte(message, field);
+	pq_sendbytes(message, text, strlen(text) + 1);
+}
+
+/* EmitErrorReport() would also log it. */
+static void
+send_error(const ErrorData *error)
+{
+	StringInfoData message;
+
+	pq_beginmessage(&message, 'E');
+	send_field(&message, PG_DIAG_SEVERITY_NONLOCALIZED, "ERROR");
+	send_field(&message, PG_DIAG_SQLSTATE, unpack_sql_state(error->sqlerrcode));
+	send_field(&message, PG_DIAG_MESSAGE_PRIMARY, error->message);
+	send_field(&message, PG_DIAG_MESSAGE_DETAIL, error->detail);
+	send_field(&message, PG_DIAG_MESSAGE_HINT, error->hint);
+	pq_sendbyte(&message, '\0');
+	pq_endmessage(&message);
+}
+
 void
 paxos_errand_main(Datum arg)
 {
 	dsm_segment *segment = dsm_attach(DatumGetUInt32(arg));
 	const Request *request;
+	ErrorData *error;
 
 	if (segment == NULL)
 		return; /* the caller has ended */
@@ -127,10 +152,11 @@ paxos_errand_main(Datum arg)
 	PG_CATCH();
 	{
 		HOLD_INTERRUPTS();
-		log_min_messages = PANIC;
-		EmitErrorReport();
+		MemoryContextSwitchTo(TopMemoryContext);
+		error = CopyErrorData();
 		FlushErrorState();
 		AbortOutOfAnyTransaction();
+		send_error(error);
 	}
 	PG_END_TRY();
 }

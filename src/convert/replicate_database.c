@@ -17,6 +17,7 @@
 #include "executor/spi.h"
 #include "fmgr.h"
 #include "miscadmin.h"
+#include "postmaster/bgworker.h"
 #include "storage/proc.h"
 #include "storage/procarray.h"
 #include "utils/guc.h"
@@ -166,6 +167,19 @@ set_replicated(bool replicated, PaxosCommand command)
 				 errdetail("The change takes effect there when that node has caught up.")));
 }
 
+/* The session that calls paxos_replicate_server() waits for this worker. */
+static bool
+is_of_caller(VirtualTransactionId transaction)
+{
+	PGPROC *caller = MyBgworkerEntry != NULL ? BackendPidGetProc(MyBgworkerEntry->bgw_notify_pid) : NULL;
+	VirtualTransactionId its;
+
+	if (caller == NULL)
+		return false;
+	GET_VXID_FROM_PGPROC(its, *caller);
+	return VirtualTransactionIdEquals(its, transaction);
+}
+
 /*
  * A transaction keeps the defaults that it began with (hooks/database_defaults.c).  One that is older than
  * paxos_replicate_database() takes no cluster-wide locks, and could make a later one fail with 40001.  So that
@@ -182,7 +196,7 @@ await_here(void)
 
 	for (int i = 0; i < n; i++)
 	{
-		while (!VirtualXactLock(open[i], false))
+		while (!is_of_caller(open[i]) && !VirtualXactLock(open[i], false))
 		{
 			if (paxos_now_us() >= deadline)
 				return false;

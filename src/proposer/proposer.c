@@ -136,7 +136,6 @@
  * chosen when no further Accept follows: its plain reads are older by so much.
  * A message costs both sides about as much as a small command.
  */
-#define FOUNDING_US 4000
 #define TELL_DELAY_US 5000
 
 /*
@@ -215,6 +214,18 @@ election_timeout_us(void)
 	/* the core wants it above the heartbeat, and sense wants it well above */
 	return (px_usec) Max(paxos_election_timeout_ms, 2 * paxos_heartbeat_interval_ms) * 1000;
 }
+
+static void
+retime(PaxosLife *life)
+{
+	px_proposer_retime(life->core, (px_usec) paxos_heartbeat_interval_ms * 1000,
+					   election_timeout_us(), election_timeout_us(),
+					   (uint16_t) Min(paxos_pipeline_depth, PX_MAX_WINDOW));
+}
+
+/* The first election of a further database has a short timeout, until it is won or the usual one has passed. */
+#define FOUNDING_US 20000
+static bool founds = false;
 
 /* ---- what sessions want ---- */
 
@@ -523,6 +534,11 @@ tick_row_locks(PaxosLife *life)
 {
 	px_lock_view view;
 
+	if (founds && (life->ready || life->now > life->begun_at + election_timeout_us()))
+	{
+		founds = false;
+		retime(life);
+	}
 	if (life->now < life->row_locks_at && !life->status_stale && !paxos_lock_manager_wants_tick())
 		return life->row_locks_at;
 	make_room_if_unfit(life);
@@ -676,9 +692,7 @@ reload_settings(PaxosLife *life)
 	/* fsync may have been switched off: that fences the node (protocol.md § 10),
 	 * and check_identity() will see it */
 	(void) paxos_look_up_membership();
-	px_proposer_retime(life->core, (px_usec) paxos_heartbeat_interval_ms * 1000,
-					   election_timeout_us(), election_timeout_us(),
-					   (uint16_t) Min(paxos_pipeline_depth, PX_MAX_WINDOW));
+	retime(life);
 }
 
 /*
@@ -715,7 +729,6 @@ may_end(PaxosLife *life)
 static void
 begin_life(PaxosLife *life)
 {
-	bool founds;
 	px_proposer_params params;
 	MemoryContext context =
 		AllocSetContextCreate(TopMemoryContext, "paxos proposer", ALLOCSET_DEFAULT_SIZES);
@@ -777,9 +790,6 @@ begin_life(PaxosLife *life)
 	memory = MemoryContextAllocHuge(context, bytes + PG_CACHE_LINE_SIZE);
 	life->core = px_proposer_init((void *) TYPEALIGN(PG_CACHE_LINE_SIZE, memory), bytes, &params,
 								  &life->config, life->now);
-	if (founds)
-		px_proposer_retime(life->core, (px_usec) paxos_heartbeat_interval_ms * 1000,
-						   election_timeout_us(), election_timeout_us(), params.pipeline_depth);
 
 	paxos_peer_identity(&life->cluster_id, life->self, life->incarnation);
 	paxos_peer_seed(px_random(&seed));

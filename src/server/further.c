@@ -11,6 +11,7 @@
 #include "postgres.h"
 
 #include "access/htup_details.h"
+#include "access/table.h"
 #include "access/xact.h"
 #include "catalog/pg_database.h"
 #include "catalog/pg_type.h"
@@ -20,6 +21,7 @@
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
+#include "utils/inval.h"
 
 #include "admin/form.h"
 #include "admin/form_node.h"
@@ -27,6 +29,7 @@
 #include "base/errand.h"
 #include "base/error.h"
 #include "base/own_objects.h"
+#include "base/own_scan.h"
 #include "base/places.h"
 #include "base/require.h"
 #include "base/settings.h"
@@ -37,6 +40,7 @@
 #include "keyed/submit.h"
 #include "replicated/closed.h"
 #include "replicated/database.h"
+#include "replicated/own_table.h"
 #include "roles/deparse.h"
 #include "server/further.h"
 #include "server/standing.h"
@@ -46,6 +50,7 @@ PG_FUNCTION_INFO_V1(paxos_sql_admit);
 
 #define LOOK_MS 2
 #define START_US UINT64CONST(30000000)
+#define FOUNDING_US UINT64CONST(2000000)
 #define ADMIT_TIMEOUT_MS 60000
 
 typedef struct Task
@@ -177,10 +182,10 @@ prepare(const void *argument)
 {
 	const char *schema = quote_identifier(NameStr(((const Task *) argument)->root.schema));
 	PaxosDatabasePlace place = place_of(paxos_cluster);
-	const char *params[] = {psprintf(INT64_FORMAT, place.number), NameStr(place.name)};
 	char *number = own_number();
+	Relation rel;
 
-	if (number != NULL && strcmp(number, params[0]) == 0)
+	if (number != NULL && strtoi64(number, NULL, 10) == place.number)
 		return NULL;
 	if (extension_schema() != NULL)
 	{
@@ -193,8 +198,11 @@ prepare(const void *argument)
 		(void) query(psprintf("CREATE EXTENSION paxos_ext SCHEMA %s", schema));
 		(void) query(psprintf("GRANT USAGE ON SCHEMA %s TO PUBLIC", schema));
 	}
-	(void) query("DELETE FROM paxos.further_database");
-	(void) paxos_server_query("INSERT INTO paxos.further_database VALUES ($1::bigint, $2)", 2, params);
+	paxos_own_table_clear("further_database");
+	rel = table_open(paxos_internal_relid("further_database"), RowExclusiveLock);
+	paxos_own_insert(rel, (Datum[]){Int64GetDatum(place.number), NameGetDatum(&place.name)},
+					 (bool[]){false, false});
+	table_close(rel, NoLock);
 	if (query("SELECT 1 WHERE has_database_privilege('" PAXOS_PEER_ROLE
 			  "', current_database(), 'CONNECT')") == NULL)
 		(void) query(psprintf("GRANT CONNECT ON DATABASE %s TO " PAXOS_PEER_ROLE,
@@ -259,6 +267,20 @@ paxos_further_found(int cluster, const PaxosRootView *root)
 	(void) send(cluster, found, root, false, 0);
 }
 
+/* The others are often quicker than the session that founds it. */
+static void
+await_founding(void)
+{
+	px_usec deadline = paxos_now_us() + FOUNDING_US;
+
+	while (PaxosIsFurther(paxos_cluster) && paxos_place_is_owned(paxos_cluster) &&
+		   !paxos_database_replicated() && paxos_now_us() < deadline)
+	{
+		PAXOS_SLEEP(LOOK_MS, "PaxosDatabase");
+		AcceptInvalidationMessages();
+	}
+}
+
 /*
  * paxos.admit(number, conninfo, name, voter): a server comes as a new node, in place of any member of its name or address.
  * Without an address, it only asks whether that would be possible.
@@ -275,6 +297,7 @@ paxos_sql_admit(PG_FUNCTION_ARGS)
 	paxos_require_argument(fcinfo, 0, "number");
 	paxos_require_argument(fcinfo, 2, "name");
 	paxos_require_argument(fcinfo, 3, "voter");
+	await_founding();
 	if (!paxos_place_get(paxos_cluster, &place) || place.number != PG_GETARG_INT64(0) ||
 		!paxos_database_replicated())
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -327,7 +350,8 @@ find_sponsor(const PaxosRootView *root, bool only_ask)
 		const PaxosMember *m = &root->members.m[i % root->members.n];
 		char *error;
 
-		if (m->node == root->self || (m->node == root->first) != (i < root->members.n))
+		if (m->node == root->self || (m->node == root->first) != (i < root->members.n) ||
+			(root->only_first && m->node != root->first))
 			continue;
 		error = ask_to_admit(m, own_member(root), only_ask);
 		if (error == NULL)
@@ -450,7 +474,7 @@ give_back(const void *argument)
 		return NULL;
 	paxos_leave_here(place_of(paxos_cluster).founder);
 	paxos_set_closed(false);
-	(void) query("DELETE FROM paxos.further_database");
+	paxos_own_table_clear("further_database");
 	paxos_errand_commit();
 	(void) paxos_catch_error(drop_extension, NULL);
 	return NULL;

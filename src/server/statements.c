@@ -498,7 +498,7 @@ paxos_server_utility(PaxosUtility *u)
 	Node *stmt = u->pstmt->utilityStmt;
 	const char *name = subject_of(stmt);
 	PaxosRootView *root;
-	int64 number;
+	int64 number = 0;
 
 	if (name != NULL && paxos_server_is_whole() && paxos_cluster_named(name) == PAXOS_ROOT &&
 		(IsA(stmt, DropdbStmt) || IsA(stmt, RenameStmt)) && !IsBinaryUpgrade)

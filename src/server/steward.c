@@ -129,7 +129,8 @@ root_view(const PaxosListed *row)
 	PushActiveSnapshot(GetTransactionSnapshot());
 	paxos_root_view(view);
 	PopActiveSnapshot();
-	if (row->state != PAXOS_LISTED_READY)
+	view->only_first = row->state != PAXOS_LISTED_READY;
+	if (view->only_first)
 		view->first = row->origin;
 	return view;
 }
@@ -165,7 +166,7 @@ static void
 submit(PaxosServerStep step, int64 number)
 {
 	if (!paxos_witness)
-		(void) paxos_root_submit((PaxosServerOp){step, number});
+		busy |= paxos_root_submit((PaxosServerOp){step, number});
 }
 
 /* ---- a database comes ---- */
@@ -403,6 +404,7 @@ look_after(Case *c)
 	bool owned = c->cluster >= 0 && paxos_place_is_owned(c->cluster);
 	PaxosFate fate;
 
+	busy |= owned;
 	if (owned && (c->row == NULL || c->row->state != PAXOS_LISTED_READY))
 		return;
 
@@ -549,6 +551,7 @@ static void
 go_round(void)
 {
 	StringInfoData troubled;
+	PaxosListing now;
 
 	initStringInfo(&troubled);
 	busy = !paxos_places_clean();
@@ -586,6 +589,12 @@ go_round(void)
 						  psprintf("this node has a problem with database %s", troubled.data));
 	else
 		(void) paxos_alarm_clear(PAXOS_ALARM_DATABASE, 0);
+
+	/* A wait of this round can have used up the learner's call. */
+	(void) paxos_listing_copy(&now);
+	busy |= now.n != listing.n || now.whole != listing.whole;
+	for (int i = 0; i < now.n && i < listing.n; i++)
+		busy |= now.rows[i].number != listing.rows[i].number || now.rows[i].state != listing.rows[i].state;
 }
 
 void
