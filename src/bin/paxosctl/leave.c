@@ -208,10 +208,24 @@ rejoin_step(const void *argument)
 				  "replace\" or \"paxosctl invite\" on a member, and run \"paxosctl join\".");
 }
 
+static bool
+is_quarantined_in(const char *database)
+{
+	PGresult *row =
+		query_further(server.conn, database, "SELECT state FROM paxos.status", NO_PARAMETERS);
+
+	return equal(field(row, 0, "state"), "fenced");
+}
+
+/* Once the node has left, it adds itself again.  The call fails if it comes second, which is no error. */
 static void
 rejoin_further_step(const void *database)
 {
-	execute_further(server.conn, database, "CALL paxos.rejoin()");
+	const char *sql = "CALL paxos.rejoin()";
+
+	if (query_further(server.conn, database, sql, NO_PARAMETERS) == NULL &&
+		is_quarantined_in(database))
+		execute_further(server.conn, database, sql);
 }
 
 /* The root works, but these can be quarantined on their own. */
@@ -224,7 +238,7 @@ plan_further_rejoins(void)
 	{
 		const char *name = field(further, i, "name");
 
-		if (equal(field(further_database(server.conn, name), 0, "membership"), "fenced"))
+		if (is_quarantined_in(name))
 			plan_add(rejoin_further_step, name,
 					 "drop the consensus tables of database \"%s\", and join it again", name);
 	}

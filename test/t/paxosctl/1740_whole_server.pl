@@ -75,7 +75,7 @@ ctl_ok($n1, ['doctor'], 'doctor finds no problem');
 my $can_write = 'SELECT can_write FROM paxos_health()';
 ctl_ok($n1, [qw(transfer node1)], 'transfer');
 ctl_ok($n1, ['drain'], 'drain');
-is($n1->sql(q{SELECT count(*) FROM paxos.databases WHERE state <> 'local' AND (usable OR leader = 'node1')}), 0, '... covers all databases');
+is($n1->sql(q{SELECT count(*) FROM paxos.databases WHERE leader = 'node1'}) . in_each($n1, $can_write), '0' . thrice('f'), '... covers all databases');
 ctl_ok($n1, ['undrain'], 'undrain');
 await_health($n1);
 ctl_ok($n2, ['restart'], 'restart');
