@@ -10,7 +10,7 @@ my ($n1, $n2, $n3, $n4) = $c->nodes;
 $c->{database} = 'app';
 
 sub await_health { my ($n) = @_; return PaxosCluster::poll('a healthy cluster', sub { paxosctl($n, ['status'])->{code} == 0 }) }
-sub in_each { my ($n, $sql) = @_; return join ' ', map { psql($n, $_, $sql) } qw(app old wiki) }
+sub in_each { my ($n, @query) = @_; return join ' ', map { psql($n, $_, @query) } qw(app old wiki) }
 sub voters { my ($n) = @_; return in_each($n, q{SELECT string_agg(name, ',' ORDER BY name) FROM paxos.members WHERE voter}) }
 sub thrice { my ($text) = @_; return "$text $text $text" }
 my $table = 'CREATE TABLE t (id serial PRIMARY KEY); INSERT INTO t DEFAULT VALUES';
@@ -113,7 +113,7 @@ is(in_each($n4, $rows) . voters($n4), thrice(2) . thrice('node1,node3,node4'), '
 
 await_health($n1);
 like(ctl_ok($n3, ['leave'], 'leave')->{err}, qr/drop the consensus tables .* in databases "app", "old", "wiki"/, '... names what it drops');
-is(voters($n1) . in_each($n3, q{SELECT to_regclass('t') IS NULL}), thrice('node1,node4') . thrice('t'), '... and drops that');
+is(voters($n1) . in_each($n3, q{SELECT to_regclass('t') IS NULL}, PGAPPNAME => 'paxosctl'), thrice('node1,node4') . thrice('t'), '... and drops that');
 is(psql($n3, 'mine', 'SELECT count(*) FROM mine'), 0, '... but no local table');
 join_cluster($n3, invite($n1), qw(--name node3));
 is(in_each($n3, $rows), thrice(2), 'it joins again');
