@@ -64,7 +64,7 @@ sub start_sql
 {
 	my ($n, @statements) = @_;
 	return launch($n, [ qw(psql -XAtqw -v ON_ERROR_STOP=1), map({ ('-c', $_) } @statements),
-			"host=db.example.org hostaddr=127.0.0.1 port=$n->{port} dbname=app user=shop password=password sslmode=verify-full sslrootcert=$n3->{dir}/data/paxosctl/ca.crt" ]);
+			"host=db.example.org hostaddr=127.0.0.1 port=$n->{port} dbname=app user=shop password=password sslmode=verify-full sslrootcert=$nodes[-1]{dir}/data/paxosctl/ca.crt" ]);
 }
 sub sql { my (@arguments) = @_; my $r = finish_program(start_sql(@arguments)); return $r->{code} ? $r->{err} : $r->{out} }
 
@@ -238,12 +238,12 @@ finish_program(launch($n1, [ "$dir/init", '-k', $n1->{dir} ]));
 run($_) for @nodes;
 says($n3, qr/its volume was not empty; to keep its data, list it first/, 'an empty node forms no cluster beside one that has data');
 stop($_) for @nodes;
-@nodes = ($n1, $n3);
+@nodes = ($n1, $n2, $n3);
 run($_) for @nodes;
 await_ready(@nodes);
 is(sql($n3, 'TABLE item'), '1|seed', 'as the first peer, that node brings its data into the cluster');
 is(databases($n1), 'app:root postgres:local scratch:local wiki:local', '... but converts no other database');
-is(in_wiki($n3, 'TABLE page'), 1, '... and the new node keeps those that are local');
+is(in_wiki($n2, 'TABLE page'), 1, '... and a new node keeps those that are local');
 stop($_) for @nodes;
 
 # ---- a cluster that replicates one database ----
