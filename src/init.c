@@ -15,6 +15,7 @@
 #include "storage/ipc.h"
 #include "utils/guc.h"
 
+#include "acceptor/identity.h"
 #include "acceptor/journal.h"
 #include "admin/cluster_key.h"
 #include "base/clusters.h"
@@ -62,6 +63,7 @@
 #include "sequences/calls.h"
 #include "sequences/counter.h"
 #include "server/standing.h"
+#include "server/whole.h"
 #include "session/doomed.h"
 #include "session/draining.h"
 #include "session/fitness.h"
@@ -555,6 +557,7 @@ _PG_init(void)
 	paxos_transaction_install();
 
 	paxos_row_change_hook = paxos_capture_row_change;
+	paxos_trust_hook = paxos_trust_further_databases;
 	paxos_index_entry_install_hooks();
 	paxos_sequence_install();
 	paxos_advisory_install();

@@ -97,9 +97,10 @@
 #include "base/shmem.h"
 #include "base/sql_function.h"
 #include "net/connection.h"
-#include "server/whole.h"
 
 PG_FUNCTION_INFO_V1(paxos_trust_node);
+
+void (*paxos_trust_hook)(void) = NULL;
 
 /*
  * In the data directory, which is every server process's working directory.  The node that was the
@@ -786,7 +787,7 @@ paxos_trust_node(PG_FUNCTION_ARGS)
 	row.overruled_promised = Max(row.overruled_promised, claims.promised);
 	row.overruled_accepted = Max(row.overruled_accepted, claims.accepted);
 	row.incarnation = Max(row.incarnation, claims.incarnation);
-	(void) paxos_for_all_databases(PAXOS_ALL_TRUST, NULL, NULL);
+	paxos_trust_hook();
 	trust_journal(&row, why);
 	if (trusted_in == InvalidSubTransactionId)
 		trusted_in = GetCurrentSubTransactionId();

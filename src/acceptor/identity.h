@@ -42,6 +42,9 @@ extern bool paxos_identity_check_address(void);
 /* The own address was found to lead to another server (said by a connection). */
 extern void paxos_identity_twin(const char *why);
 
+/* Called when paxos_trust_node() has passed its checks. */
+extern void (*paxos_trust_hook)(void);
+
 extern void paxos_identity_before_commit(bool prepares);
 extern void paxos_identity_at_rollback(SubTransactionId ended);
 

@@ -338,7 +338,7 @@ typedef enum PaxosServerStep
 	PAXOS_SERVER_RELEASE
 } PaxosServerStep;
 
-/* A change of the databases of a replicated server, or of the order of its roles (protocol.md, "Further databases"). */
+/* A change of the databases of a replicated server, or of the order of its roles (protocol.md § 7.1). */
 typedef struct PaxosServerOp
 {
 	PaxosServerStep step;

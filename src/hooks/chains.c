@@ -304,7 +304,7 @@ static PaxosUtilityHandler *const utility_chain[] = {
 	paxos_large_object_utility, /* locks objects, and captures them after the rest has run */
 	paxos_analyze_utility,
 	paxos_server_utility,
-	paxos_other_database_utility,
+	paxos_other_database_utility, /* can skip the next one */
 	paxos_guard_utility, /* the rest sees only what this node executes or tries */
 	paxos_read_utility,
 	paxos_idle_utility,

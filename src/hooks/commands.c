@@ -18,7 +18,7 @@
 #include "keyed/keyed_row.h"
 #include "replicated/server.h"
 #include "replicated/window.h"
-#include "roles/order.h"
+#include "roles/fence.h"
 #include "session/missed_ddl.h"
 
 static void

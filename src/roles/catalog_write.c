@@ -43,7 +43,7 @@
 #include "replicated/closed.h"
 #include "roles/catalog_write.h"
 #include "roles/change.h"
-#include "roles/order.h"
+#include "roles/fence.h"
 #include "session/yield.h"
 
 /* ---- rows ---- */

@@ -32,7 +32,7 @@
 #include "core/px_base.h"
 #include "roles/catalog_read.h"
 #include "roles/deparse.h"
-#include "roles/order.h"
+#include "roles/fence.h"
 #include "roles/replicated.h"
 
 /* Invitations of paxosctl are its members. */

@@ -1,7 +1,6 @@
 /*
  * order.c
- *	  The order between changes of roles, in the root's log, and definitions in the logs of further databases (protocol.md,
- *	  "Further databases").
+ *	  The order between changes of roles, in the root's log, and definitions in the logs of further databases (protocol.md § 7.1).
  *
  * Each node applies its logs at their own pace, but all must reach the same verdict on DDL that names a role.
  *
@@ -22,19 +21,18 @@
  * that database loads a snapshot instead of applying definitions from before the fence.  A role on which it still has dependent
  * objects is disabled, and dropped when they are gone.
  *
- * State: the epoch that this session has to release; how long the learner has been waiting.
+ * This file has what the transaction does.  Those who wait for it are in roles/fence.c.
+ *
+ * State: the epoch that this session has to release.
  */
 #include "postgres.h"
 
 #include "access/table.h"
-#include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/indexing.h"
 #include "catalog/pg_authid.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
-#include "utils/acl.h"
-#include "utils/builtins.h"
 #include "utils/inval.h"
 
 #include "base/errand.h"
@@ -42,61 +40,28 @@
 #include "base/own_scan.h"
 #include "base/places.h"
 #include "base/require.h"
-#include "base/settings.h"
 #include "base/shmem.h"
-#include "base/sleep.h"
 #include "keyed/submit.h"
-#include "replicated/closed.h"
 #include "replicated/server.h"
 #include "roles/catalog_write.h"
 #include "roles/change.h"
+#include "roles/fence.h"
 #include "roles/order.h"
 #include "roles/replicated.h"
 #include "session/wait.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
 
-#define LOOK_MS 2
-
-/* So long a learner waits inside of its transaction. */
-#define LEARNER_WAIT_US UINT64CONST(1000000)
-
-/* So long the root waits for a further database that makes no progress. */
-#define PATIENCE_US UINT64CONST(10000000)
-
-#define DROPPED_ROLES "dropped_role"
-
 static int64 epoch = 0;      /* of this transaction's ORDER, or of its attempt at one */
 static uint64 fenced_set = 0; /* a digest of the databases that it covers */
 
-static void
-sleep_briefly(void)
-{
-	PAXOS_SLEEP(LOOK_MS, "PaxosRoleOrder");
-}
-
-static px_usec
-statement_deadline(void)
-{
-	return paxos_statement_timeout_ms == 0
-			   ? PG_UINT64_MAX
-			   : paxos_now_us() + 2 * (px_usec) paxos_statement_timeout_ms * 1000;
-}
-
 /* ---- a change of roles, in the root ---- */
-
-static bool
-has_data(int cluster)
-{
-	return cluster >= 0 && paxos_shared_of(cluster)->membership == PAXOS_MEMBER &&
-		   pg_atomic_read_u64(paxos_mark_of(cluster)) > PAXOS_MARK_CLOSED;
-}
 
 /* Waits until all are ready, and this node has them. */
 static void
 settled_listing(PaxosListing *listing)
 {
-	px_usec deadline = statement_deadline();
+	px_usec deadline = paxos_order_deadline();
 
 	for (;;)
 	{
@@ -106,7 +71,7 @@ settled_listing(PaxosListing *listing)
 		for (int i = 0; i < listing->n; i++)
 		{
 			if (listing->rows[i].state != PAXOS_LISTED_READY ||
-				!has_data(paxos_place_numbered(listing->rows[i].number)))
+				!paxos_has_data_of(paxos_place_numbered(listing->rows[i].number)))
 				missing = &listing->rows[i];
 		}
 		if (missing == NULL)
@@ -118,7 +83,7 @@ settled_listing(PaxosListing *listing)
 								   NameStr(missing->name)),
 							errdetail("Objects of that database may depend on the role."),
 							errhint("Check paxos.databases, and retry here or on another node.")));
-		sleep_briefly();
+		paxos_order_sleep();
 	}
 }
 
@@ -296,60 +261,6 @@ paxos_order_after_locks(void)
 	pfree(bytes);
 }
 
-/* ---- definitions of a further database, at their origin ---- */
-
-static bool
-is_released(int64 fence_epoch)
-{
-	PaxosListing listing;
-
-	return paxos_listing_copy(&listing) && listing.epochs.released >= fence_epoch &&
-		   paxos_stamp_of_roles() != 0;
-}
-
-static int64
-await_release(void)
-{
-	px_usec deadline = statement_deadline();
-
-	for (;;)
-	{
-		int64 fence_epoch = paxos_epochs_read(NULL).announced;
-
-		if (is_released(fence_epoch))
-			return fence_epoch;
-		if (paxos_now_us() > deadline)
-			ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
-							errmsg("the roles of this node are not up to date"),
-							errdetail("They are replicated through database \"%s\".",
-									  paxos_cluster_database(PAXOS_ROOT)),
-							errhint("Check paxos.alarms there, or connect to another node.")));
-		sleep_briefly();
-	}
-}
-
-/* Every text mentions the empty name. */
-static List *
-roles_of_epoch(int64 fence_epoch)
-{
-	PaxosReplicatedRole *all = palloc0(sizeof(PaxosReplicatedRole));
-
-	all->id = fence_epoch + 1;
-	return list_make1(all);
-}
-
-List *
-paxos_roles_before_trial(void)
-{
-	return roles_of_epoch(await_release());
-}
-
-List *
-paxos_roles_of_fence(void)
-{
-	return roles_of_epoch(paxos_epochs_read(NULL).announced);
-}
-
 /* A FENCE, a RELEASE or a new database after the base conflicts with the set. */
 void
 paxos_order_check(void)
@@ -359,173 +270,20 @@ paxos_order_check(void)
 	if (set == NULL || set->n_steps == 0)
 		return;
 	if (PaxosIsFurther(paxos_cluster))
-		(void) await_release();
+		(void) paxos_await_release();
 	else if (needs_order() && !is_in_order())
 		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 						errmsg("roles or databases were changed concurrently"),
 						errhint("The transaction might succeed if retried.")));
 }
 
-/* ---- learners ---- */
-
-static void
-await_root(uint64 stamp)
-{
-	px_usec deadline = paxos_now_us() + LEARNER_WAIT_US;
-
-	while (!paxos_stamp_is_applied(PAXOS_ROOT, stamp))
-	{
-		if (paxos_now_us() > deadline)
-			ereport(ERROR, (errcode(ERRCODE_LOCK_NOT_AVAILABLE),
-							errmsg("waiting for database \"%s\" to apply changes of roles",
-								   paxos_cluster_database(PAXOS_ROOT))));
-		sleep_briefly();
-	}
-}
-
-static void
-await_fences(const PaxosServerOp *op, px_slot slot)
-{
-	static px_slot at = 0;
-	static px_slot progress = 0;
-	static px_usec progress_at = 0;
-	px_usec deadline = paxos_now_us() + LEARNER_WAIT_US;
-
-	for (;;)
-	{
-		px_slot applied = 0;
-		int behind = -1;
-
-		for (int i = 0; i < op->n_awaited; i++)
-		{
-			int cluster = paxos_place_numbered((int64) op->awaited[2 * i]);
-
-			/* One whose workers are starting will have its data in a moment. */
-			if (cluster < 0 || paxos_stamp_is_applied(cluster, op->awaited[2 * i + 1]) ||
-				pg_atomic_read_u32(&paxos_shared_of(cluster)->loading_pid) != 0 ||
-				(!has_data(cluster) && paxos_shared_of(cluster)->membership != PAXOS_NO_DATABASE &&
-				 pg_atomic_read_u64(paxos_mark_of(cluster)) != PAXOS_MARK_UNKNOWN))
-				continue;
-			behind = cluster;
-			applied += paxos_shared_of(cluster)->applied;
-		}
-		if (at != slot || applied != progress)
-			progress_at = paxos_now_us();
-		at = slot;
-		progress = applied;
-		if (behind < 0 || paxos_now_us() > progress_at + PATIENCE_US)
-			return;
-		if (paxos_now_us() > deadline)
-			ereport(ERROR, (errcode(ERRCODE_LOCK_NOT_AVAILABLE),
-							errmsg("waiting for database \"%s\" before a role is changed",
-								   paxos_cluster_database(behind))));
-		sleep_briefly();
-	}
-}
-
-static bool
-is_overtaken(px_slot slot)
-{
-	PaxosListing listing;
-	PaxosDatabasePlace place;
-	const PaxosListed *row;
-
-	if (!paxos_listing_copy(&listing) || !paxos_place_get(paxos_cluster, &place))
-		return false;
-	row = paxos_listed(&listing, place.number, NULL);
-	return row != NULL && paxos_stamp_covers(paxos_cluster, row->awaited, slot);
-}
-
-void
-paxos_order_await(const PaxosCommand *command, px_slot slot)
-{
-	if (command->kind == PAXOS_COMMAND_SERVER && command->u.server.step == PAXOS_SERVER_ORDER)
-		await_fences(&command->u.server, slot);
-	if (command->after == 0 || !PaxosIsFurther(paxos_cluster))
-		return;
-	await_root(command->after);
-	if (!is_overtaken(slot))
-		return;
-	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
-	paxos_shared->snapshot_ordered = true;
-	LWLockRelease(paxos_learner_lock);
-	ereport(ERROR, (errcode(ERRCODE_LOCK_NOT_AVAILABLE),
-					errmsg("roles have changed since this definition was decided"),
-					errdetail("The database is going to load a snapshot.")));
-}
-
-/* ---- snapshots ---- */
-
-/* While a fence is up, or the root is ahead of this database, its objects and the names of roles may not belong together. */
-List *
-paxos_order_describe(List *changes, Snapshot snapshot)
-{
-	int64 fence_epoch = paxos_epochs_read(snapshot).announced;
-	PaxosListing listing;
-	PaxosDatabasePlace place;
-	const PaxosListed *row = NULL;
-
-	if (paxos_listing_copy(&listing) && paxos_place_get(paxos_cluster, &place))
-		row = paxos_listed(&listing, place.number, NULL);
-	if (row == NULL || !is_released(fence_epoch) ||
-		listing.epochs.announced > listing.epochs.released ||
-		(paxos_stamp_covers(paxos_cluster, row->awaited, 1) && fence_epoch < listing.epochs.announced))
-		ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
-						errmsg("roles are being changed, or are not up to date on this node")));
-	return paxos_role_change_add(changes, PAXOS_ROLE_STAMP, NULL,
-								 psprintf(UINT64_FORMAT, paxos_stamp_of_roles()),
-								 psprintf(INT64_FORMAT, listing.epochs.released));
-}
-
-void
-paxos_order_await_snapshot(const char *description)
-{
-	ListCell *lc;
-
-	if (description == NULL || !PaxosIsFurther(paxos_cluster))
-		return;
-	foreach (lc, paxos_role_changes_decode(description))
-	{
-		const PaxosRoleChange *c = lfirst(lc);
-		PaxosListing listing;
-
-		if (c->kind != PAXOS_ROLE_STAMP)
-			continue;
-		await_root(strtou64(c->name, NULL, 10));
-		if (!paxos_listing_copy(&listing) ||
-			listing.epochs.announced > strtoi64(c->value, NULL, 10))
-			ereport(ERROR, (errcode(ERRCODE_LOCK_NOT_AVAILABLE),
-							errmsg("roles have changed since the snapshot was taken")));
-	}
-}
-
 /* ---- roles that are dropped late ---- */
-
-void
-paxos_role_drop_later(Oid role)
-{
-	Relation rel;
-	SysScanDesc scan;
-	HeapTuple row;
-	bool known = false;
-
-	if (!paxos_server_is_whole() || paxos_cluster != PAXOS_ROOT)
-		return;
-	rel = table_open(paxos_internal_relid(DROPPED_ROLES), RowExclusiveLock);
-	scan = paxos_own_scan(rel, InvalidOid, 0, NULL);
-	while (HeapTupleIsValid(row = systable_getnext(scan)))
-		known |= DatumGetObjectId(paxos_own_value(rel, row, 1)) == role;
-	systable_endscan(scan);
-	if (!known)
-		paxos_own_insert(rel, (Datum[]){ObjectIdGetDatum(role)}, (bool[]){false});
-	table_close(rel, NoLock);
-}
 
 /* A role of its name can have taken it over meanwhile. */
 void
 paxos_roles_drop_unneeded(void)
 {
-	Relation rel = table_open(paxos_internal_relid(DROPPED_ROLES), RowExclusiveLock);
+	Relation rel = table_open(paxos_internal_relid(PAXOS_DROPPED_ROLES), RowExclusiveLock);
 	SysScanDesc scan = paxos_own_scan(rel, InvalidOid, 0, NULL);
 	HeapTuple row;
 

@@ -42,7 +42,6 @@
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "base/subtransaction.h"
-#include "base/utility.h"
 #include "replicated/closed.h"
 #include "replicated/database.h"
 #include "replicated/server.h"
@@ -492,10 +491,14 @@ pass(void *arg)
 	paxos_utility_pass(arg);
 }
 
+/* The guard is next in the chain, and would send the statement through this database's log. */
 static void
 skip_guard(void *arg)
 {
-	paxos_utility_next(arg);
+	PaxosUtility u = *(PaxosUtility *) arg;
+
+	u.rest++;
+	paxos_utility_pass(&u);
 }
 
 /* A statement that fails can use up a command ID, too, and its error can be caught. */

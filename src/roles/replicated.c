@@ -42,7 +42,7 @@
 #include "replicated/own_table.h"
 #include "roles/catalog_read.h"
 #include "roles/deparse.h"
-#include "roles/order.h"
+#include "roles/fence.h"
 #include "roles/replicated.h"
 #include "session/yield.h"
 #include "tables/table.h"

@@ -463,7 +463,11 @@ paxos_further_align(int cluster, const PaxosRootView *root, px_slot base)
 static void
 drop_extension(void *arg)
 {
+	const char *schema = extension_schema();
+
 	(void) query("DROP EXTENSION paxos_ext");
+	if (!place_of(paxos_cluster).founder && strcmp(schema, "public") != 0)
+		(void) query(psprintf("DROP SCHEMA %s", quote_identifier(schema)));
 }
 
 /* Only the founder had anything in it before. */

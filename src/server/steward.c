@@ -172,6 +172,13 @@ submit(PaxosServerStep step, int64 number)
 /* ---- a database comes ---- */
 
 static void
+refuse_namesake(void)
+{
+	ereport(ERROR, (errcode(ERRCODE_DUPLICATE_DATABASE),
+					errmsg("a local database of this name is in the way; rename or drop it")));
+}
+
+static void
 create(Case *c)
 {
 	const char *name = NameStr(c->row->name);
@@ -183,8 +190,7 @@ create(Case *c)
 	Node *stmt;
 
 	if (number != 0 && number != c->row->number)
-		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_DATABASE),
-						errmsg("a local database of this name is in the way; rename or drop it")));
+		refuse_namesake();
 	rel = table_open(DatabaseRelationId, AccessShareLock);
 	c->place = (PaxosDatabasePlace){
 		.number = c->row->number,
@@ -201,6 +207,13 @@ create(Case *c)
 						paxos_place_named(name) >= 0
 							? errmsg("another database of this name is still here")
 							: errmsg("this server has no room for it; increase paxos.max_databases")));
+
+	/* From here on nobody gets in, but somebody can have come since the first look. */
+	if (c->place.existed && paxos_further_inspect(namesake) != number)
+	{
+		paxos_place_free(c->cluster);
+		refuse_namesake();
+	}
 	if (c->place.existed)
 		return;
 	stmt = parse(psprintf("CREATE DATABASE %s TEMPLATE template0 OID %u %s", quote_identifier(name),

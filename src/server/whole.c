@@ -103,6 +103,12 @@ paxos_for_all_databases(PaxosForAll what, const char *conninfo, const char *name
 }
 
 void
+paxos_trust_further_databases(void)
+{
+	(void) paxos_for_all_databases(PAXOS_ALL_TRUST, NULL, NULL);
+}
+
+void
 paxos_refuse_in_further_database(const char *function)
 {
 	if (PaxosIsFurther(paxos_cluster))

@@ -21,6 +21,8 @@ typedef enum PaxosForAll
  */
 extern bool paxos_for_all_databases(PaxosForAll what, const char *conninfo, const char *name);
 
+extern void paxos_trust_further_databases(void);
+
 /* 55000 in a further database. */
 extern void paxos_refuse_in_further_database(const char *function);
 

@@ -108,7 +108,7 @@
 #include "replicated/server.h"
 #include "replicated/watermark.h"
 #include "roles/apply.h"
-#include "roles/order.h"
+#include "roles/fence.h"
 #include "sequences/apply.h"
 #include "sequences/follow.h"
 #include "sequences/snapshot.h"

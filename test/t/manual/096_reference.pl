@@ -9,7 +9,7 @@ use Test::More;
 
 my $docs = "$FindBin::RealBin/../../../docs";
 my $page = PaxosCluster::Node::slurp("$docs/reference.md");
-my $c = PaxosCluster->new(nodes => 3, form => 0, database => 'app');
+my $c = PaxosCluster->new(nodes => 3, form => 0, database => 'app', conf => 'paxos.max_databases = 1');
 my %server = map { ("db$_->{number}" => $_) } $c->nodes;
 my $n = $c->node(1);
 
@@ -84,6 +84,7 @@ my %heading = (paxos_result => 'paxos_result', kv => 'Keys and values');
 for my $name (sort grep { $relation{$_}{users} } keys %relation)
 {
 	$relation{$name}{columns} =~ s/^datid .*^backend_type text\n//ms if $name eq 'stat_activity';    # PostgreSQL describes its own
+	$relation{$name}{columns} =~ s/\n\Q$relation{databases}{columns}\E$// if $name eq 'cluster_databases';
 	is(columns($section{ $heading{$name} // "paxos.$name" }), $relation{$name}{columns}, "$name: its columns");
 }
 is(join("\n", grep { !$relation{s/^paxos\.//r} } grep { /^paxos\./ } keys %part), '', 'no view is there that does not exist');
@@ -159,6 +160,7 @@ my @before = (
 	[ qr/paxos_remove_member\('5/ => $votes ],
 	[ qr/paxos_leave_cluster/ => sub { $server{db4}->poll_sql("SELECT state = 'removed' FROM paxos.status") } ],
 	[ qr/paxos_trust_node/ => $copied ],
+	[ qr/paxos_add_database/ => sub { $server{db1}->sql('SET paxos.ddl = tables; CREATE DATABASE wiki') } ],
 	[ qr/accept_loss/ => sub { $_->kill9 for @server{qw(db2 db3)} } ]);
 
 my ($forms) = grep { $_->{sql} =~ /paxos_create_cluster/ } @examples;

@@ -52,17 +52,6 @@ kill 'CONT', $learner;
 same_again('and is applied after them');
 
 # ---- the further database lags ----
-sub grant_and_drop
-{
-	my ($role) = @_;
-	$n1->sql("CREATE ROLE $role");
-	$n1->sql("CREATE TABLE old_$role (id int); GRANT ALL ON old_$role TO $role", @d);
-	$n3->sql('SELECT paxos_barrier()', @d);
-	$n3->stop;
-	$n1->sql("CREATE TABLE of_$role (id int); GRANT ALL ON of_$role TO $role; DROP TABLE of_$role, old_$role", @d);
-	$n1->sql("DROP ROLE $role");
-}
-
 sub lag_and_drop
 {
 	my ($role) = @_;
@@ -93,10 +82,17 @@ for my $role (qw(unneeded needed))
 	$n3->poll_sql(has_role($role), 0);
 }
 
-grant_and_drop('missed');
+$n3->stop;
+for (1 .. 3)
+{
+	$n1->sql('CREATE ROLE missed');
+	$n1->sql('CREATE TABLE of_missed (id int); GRANT ALL ON of_missed TO missed; DROP TABLE of_missed', @d);
+	$n1->sql('DROP ROLE missed');
+}
+my $logged = $n3->log_size;
 $n3->start;
-$n3->poll_sql(has_role('missed'), 0);
-same_again('so does a node that was down');
+same_again('a node that was down applies both logs in turn');
+unlike($n3->log_since($logged), qr/snapshot/, 'without a snapshot');
 is(everywhere(q{SELECT count(*) FROM pg_roles WHERE rolname IN ('brief', 'needed', 'unneeded', 'missed')}), '0,0,0', 'no role has come back');
 
 # ---- races ----
