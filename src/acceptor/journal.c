@@ -105,8 +105,7 @@ paxos_journal_shmem_init(void)
 {
 	bool found;
 
-	journal =
-		paxos_shmem_part("paxos journal", paxos_journal_shmem_size(), &found);
+	journal = paxos_shmem_part("paxos journal", paxos_journal_shmem_size(), &found);
 	if (!found)
 		memset(journal, 0, offsetof(Journal, entries));
 }

@@ -269,8 +269,8 @@ paxos_add_member(PG_FUNCTION_ARGS)
 			 errhint(
 				 "Pass the connection string of the new server, and true or false for voter.")));
 	PG_RETURN_INT32(paxos_member_add(text_to_cstring(PG_GETARG_TEXT_PP(0)),
-						PG_ARGISNULL(1) ? NULL : text_to_cstring(PG_GETARG_TEXT_PP(1)),
-						PG_GETARG_BOOL(2), 0));
+									 PG_ARGISNULL(1) ? NULL : text_to_cstring(PG_GETARG_TEXT_PP(1)),
+									 PG_GETARG_BOOL(2), 0));
 }
 
 /* Is a member in good standing at work under this member's own address? */

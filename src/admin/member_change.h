@@ -38,7 +38,8 @@ extern px_slot paxos_members_propose(const PaxosMemberList *before, PaxosMemberL
 									 bool force);
 
 /* In admin/add_member.c.  'replaces': a member that goes in the same change; 0: nobody. */
-extern px_node paxos_member_add(const char *conninfo, const char *name, bool voter, px_node replaces);
+extern px_node paxos_member_add(const char *conninfo, const char *name, bool voter,
+								px_node replaces);
 
 /* How long a call goes on trying. */
 extern px_usec paxos_change_patience(void);

@@ -64,7 +64,7 @@ static LWLock *change_lock = NULL; /* taken first, and held while the file is wr
 
 static int owned = -1;
 
-#define SLOT(cluster) (&slots[(cluster) - paxos_n_clusters])
+#define SLOT(cluster) (&slots[(cluster) -paxos_n_clusters])
 
 /* ---- the file ---- */
 

@@ -10,8 +10,8 @@
 #define PAXOS_SCHEMA "paxos"
 
 /* postmaster level */
-extern char *paxos_databases;     /* paxos.database, default 'postgres' */
-extern char *paxos_database;      /* of these, the one whose cluster this process works for */
+extern char *paxos_databases; /* paxos.database, default 'postgres' */
+extern char *paxos_database;  /* of these, the one whose cluster this process works for */
 extern int paxos_max_databases;
 extern int paxos_queue_memory_kb; /* paxos.queue_memory, default 64MB: commands and
 

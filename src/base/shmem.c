@@ -94,8 +94,7 @@ paxos_shmem_startup(void)
 	paxos_lock_wait_lock = paxos_lock_of(paxos_cluster, PAXOS_LWLOCK_LINE);
 	paxos_journal_lock = paxos_lock_of(paxos_cluster, PAXOS_LWLOCK_JOURNAL);
 
-	paxos_shared =
-		paxos_shmem_part("paxos shared state", sizeof(PaxosShared), &found);
+	paxos_shared = paxos_shmem_part("paxos shared state", sizeof(PaxosShared), &found);
 	shared_of[paxos_cluster] = paxos_shared;
 	if (!found)
 	{

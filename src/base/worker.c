@@ -57,8 +57,8 @@ name_database(void *arg)
 void
 paxos_worker_describe(BackgroundWorker *worker, int cluster, int which, const char *database)
 {
-	static const char *const kinds[] = {"learner", "proposer", "keeper", "notifier",
-										[PAXOS_STEWARD] = "steward"};
+	static const char *const kinds[] = {"learner", "proposer", "keeper",
+										"notifier", [PAXOS_STEWARD] = "steward"};
 
 	*worker = (BackgroundWorker){.bgw_flags =
 									 BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,

@@ -542,7 +542,7 @@ typedef struct PaxosCommand
 	uint64 request_retention_us; /* in log time, from the origin's setting */
 	int64 lease;                 /* unless 0: no effect if this row of paxos.session has ended */
 	px_slot as_of; /* unless 0, from version 6 on: no effect if the origin has missed DDL since */
-	uint64 after;  /* when decoded, unless 0: a stamp of the root's log that must be applied first */
+	uint64 after; /* when decoded, unless 0: a stamp of the root's log that must be applied first */
 	union
 	{
 		PaxosKeyedOp keyed;

@@ -107,7 +107,8 @@ paxos_adopts_settings(void)
 {
 	const char *stage = GetConfigOption(STAGE_SETTING, true, false);
 
-	return !PaxosIsFurther(paxos_cluster) && paxos_member_here() && (stage == NULL || stage[0] == '\0') &&
+	return !PaxosIsFurther(paxos_cluster) && paxos_member_here() &&
+		   (stage == NULL || stage[0] == '\0') &&
 		   OidIsValid(paxos_internal_relid(PAXOS_SETTING_TABLE));
 }
 

@@ -171,7 +171,8 @@ set_replicated(bool replicated, PaxosCommand command)
 static bool
 is_of_caller(VirtualTransactionId transaction)
 {
-	PGPROC *caller = MyBgworkerEntry != NULL ? BackendPidGetProc(MyBgworkerEntry->bgw_notify_pid) : NULL;
+	PGPROC *caller =
+		MyBgworkerEntry != NULL ? BackendPidGetProc(MyBgworkerEntry->bgw_notify_pid) : NULL;
 	VirtualTransactionId its;
 
 	if (caller == NULL)

@@ -132,9 +132,10 @@ check_place(const Port *port, int cluster, int status)
 		return;
 
 	/* A local database that has the name of a replicated one is open to those who can move it away. */
-	if (OidIsValid(role) ? !(is_further ? access_of(role) == OPERATES
-										: superuser_arg(role) && database_exists(port->database_name))
-						 : !claims_to_be_ours())
+	if (OidIsValid(role)
+			? !(is_further ? access_of(role) == OPERATES
+						   : superuser_arg(role) && database_exists(port->database_name))
+			: !claims_to_be_ours())
 		refuse_unfinished(port->database_name);
 }
 

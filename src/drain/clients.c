@@ -51,8 +51,8 @@ paxos_drain_clients_shmem_init(void)
 {
 	bool found;
 
-	marks = paxos_shmem_part_of_root("paxos drain clients",
-							paxos_drain_clients_shmem_size(), &found);
+	marks =
+		paxos_shmem_part_of_root("paxos drain clients", paxos_drain_clients_shmem_size(), &found);
 	for (int i = 0; !found && i < MaxBackends; i++)
 		pg_atomic_init_u64(&marks[i], 0);
 }

@@ -166,7 +166,8 @@ paxos_drain(PG_FUNCTION_ARGS)
 	paxos_fitness_want();
 	(void) paxos_set_draining(true);
 	values[0] = Int32GetDatum(await_clients(paxos_now_us() + timeout_us));
-	values[1] = BoolGetDatum(await_hand_over() & paxos_for_all_databases(PAXOS_ALL_DRAIN, NULL, NULL));
+	values[1] =
+		BoolGetDatum(await_hand_over() & paxos_for_all_databases(PAXOS_ALL_DRAIN, NULL, NULL));
 	if (reaches_leader())
 		paxos_ordered_release_all();
 	while (paxos_read_lease_is_held())

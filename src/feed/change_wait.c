@@ -53,8 +53,7 @@ paxos_change_wait_shmem_init(void)
 {
 	bool found;
 
-	bells =
-		paxos_shmem_part("paxos bells", paxos_change_wait_shmem_size(), &found);
+	bells = paxos_shmem_part("paxos bells", paxos_change_wait_shmem_size(), &found);
 	for (int i = 0; i < PAXOS_BELLS && !found; i++)
 	{
 		pg_atomic_init_u64(&bells[i].rung, 0);

@@ -305,7 +305,7 @@ static PaxosUtilityHandler *const utility_chain[] = {
 	paxos_analyze_utility,
 	paxos_server_utility,
 	paxos_other_database_utility, /* can skip the next one */
-	paxos_guard_utility, /* the rest sees only what this node executes or tries */
+	paxos_guard_utility,          /* the rest sees only what this node executes or tries */
 	paxos_read_utility,
 	paxos_idle_utility,
 	paxos_cancel_utility,

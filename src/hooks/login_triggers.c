@@ -54,8 +54,8 @@ paxos_login_triggers_shmem_init(void)
 {
 	bool found;
 
-	was_replicated = paxos_shmem_part("paxos login triggers",
-									 paxos_login_triggers_shmem_size(), &found);
+	was_replicated =
+		paxos_shmem_part("paxos login triggers", paxos_login_triggers_shmem_size(), &found);
 	if (!found)
 		pg_atomic_init_u32(was_replicated, 0);
 }

@@ -70,8 +70,7 @@ paxos_jobs_shmem_init(void)
 {
 	bool found;
 
-	shared =
-		paxos_shmem_part("paxos parallel apply", paxos_jobs_shmem_size(), &found);
+	shared = paxos_shmem_part("paxos parallel apply", paxos_jobs_shmem_size(), &found);
 	paxos_jobs = shared->jobs;
 	if (found)
 		return;

@@ -156,7 +156,8 @@ PaxosEpochs
 paxos_epochs_read(Snapshot snapshot)
 {
 	TupleDesc desc;
-	List *rows = snapshot != NULL ? rows_of(ORDER, -1, snapshot, &desc) : latest_rows(ORDER, -1, &desc);
+	List *rows =
+		snapshot != NULL ? rows_of(ORDER, -1, snapshot, &desc) : latest_rows(ORDER, -1, &desc);
 	Datum values[3] = {0};
 	bool nulls[3];
 
@@ -232,20 +233,17 @@ static bool
 add(const PaxosServerOp *op, const char *state, px_node origin)
 {
 	PaxosListing listing;
-	Datum values[COLUMNS] = {Int64GetDatum(op->number),
-							 DirectFunctionCall1(namein, CStringGetDatum(op->name)),
-							 CStringGetTextDatum(state),
-							 Int32GetDatum(origin),
-							 CStringGetTextDatum(op->options),
-							 BoolGetDatum(op->is_template),
-							 Int32GetDatum(op->connection_limit),
-							 Int64GetDatum(0)};
+	Datum values[COLUMNS] = {
+		Int64GetDatum(op->number),           DirectFunctionCall1(namein, CStringGetDatum(op->name)),
+		CStringGetTextDatum(state),          Int32GetDatum(origin),
+		CStringGetTextDatum(op->options),    BoolGetDatum(op->is_template),
+		Int32GetDatum(op->connection_limit), Int64GetDatum(0)};
 
 	paxos_listing_read(&listing);
-	if (op->step == PAXOS_SERVER_BEGIN
-			? listing.whole || op->number != 0
-			: !listing.whole || listing.n >= op->room || paxos_fate_of(op->number) != PAXOS_NOT_GONE ||
-				  paxos_listed(&listing, op->number, op->name) != NULL)
+	if (op->step == PAXOS_SERVER_BEGIN ? listing.whole || op->number != 0
+									   : !listing.whole || listing.n >= op->room ||
+											 paxos_fate_of(op->number) != PAXOS_NOT_GONE ||
+											 paxos_listed(&listing, op->number, op->name) != NULL)
 		return false;
 	put_row(DATABASES, op->number, values);
 	return true;

@@ -28,7 +28,8 @@ typedef struct PaxosListed
 	px_node origin;
 	bool is_template;
 	int32 connection_limit;
-	uint64 awaited; /* a stamp of its log, up to which its definitions precede the last change of roles */
+	uint64
+		awaited; /* a stamp of its log, up to which its definitions precede the last change of roles */
 } PaxosListed;
 
 /* The row of paxos.role_order (roles/order.c). */

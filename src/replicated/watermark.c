@@ -74,8 +74,7 @@ paxos_replicated_shmem_startup(void)
 	bool found;
 
 	LWLockAcquire(AddinShmemInitLock, LW_EXCLUSIVE);
-	newest_page = paxos_shmem_part("paxos newest page of replicated",
-								  sizeof(*newest_page), &found);
+	newest_page = paxos_shmem_part("paxos newest page of replicated", sizeof(*newest_page), &found);
 	if (!found)
 		pg_atomic_init_u32(newest_page, 0);
 	LWLockRelease(AddinShmemInitLock);

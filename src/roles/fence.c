@@ -141,7 +141,8 @@ await_fences(const PaxosServerOp *op, px_slot slot)
 			/* One whose workers are starting will have its data in a moment. */
 			if (cluster < 0 || paxos_stamp_is_applied(cluster, op->awaited[2 * i + 1]) ||
 				pg_atomic_read_u32(&paxos_shared_of(cluster)->loading_pid) != 0 ||
-				(!paxos_has_data_of(cluster) && paxos_shared_of(cluster)->membership != PAXOS_NO_DATABASE &&
+				(!paxos_has_data_of(cluster) &&
+				 paxos_shared_of(cluster)->membership != PAXOS_NO_DATABASE &&
 				 pg_atomic_read_u64(paxos_mark_of(cluster)) != PAXOS_MARK_UNKNOWN))
 				continue;
 			behind = cluster;
@@ -207,7 +208,8 @@ paxos_order_describe(List *changes, Snapshot snapshot)
 		row = paxos_listed(&listing, place.number, NULL);
 	if (row == NULL || !is_released(fence_epoch) ||
 		listing.epochs.announced > listing.epochs.released ||
-		(paxos_stamp_covers(paxos_cluster, row->awaited, 1) && fence_epoch < listing.epochs.announced))
+		(paxos_stamp_covers(paxos_cluster, row->awaited, 1) &&
+		 fence_epoch < listing.epochs.announced))
 		ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
 						errmsg("roles are being changed, or are not up to date on this node")));
 	return paxos_role_change_add(changes, PAXOS_ROLE_STAMP, NULL,

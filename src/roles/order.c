@@ -52,7 +52,7 @@
 #include "tables/table.h"
 #include "writeset/capture.h"
 
-static int64 epoch = 0;      /* of this transaction's ORDER, or of its attempt at one */
+static int64 epoch = 0;       /* of this transaction's ORDER, or of its attempt at one */
 static uint64 fenced_set = 0; /* a digest of the databases that it covers */
 
 /* ---- a change of roles, in the root ---- */

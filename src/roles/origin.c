@@ -298,17 +298,18 @@ ask_for_dependents(const char *name)
 	const PaxosCapture *set = paxos_capture_current();
 
 	paxos_ddl_ask_about_role(
-		psprintf("SELECT format('role \"%%s\" cannot be dropped because some objects of that node "
-				 "depend on it', rolname) FROM pg_roles r JOIN pg_shdepend ON refobjid = r.oid"
-				 " WHERE rolname = $4::name AND refclassid = 'pg_authid'::regclass"
-				 " AND classid <> 'pg_auth_members'::regclass %s LIMIT 1",
-				 paxos_server_is_whole()
-					 ? "AND dbid IN (SELECT oid FROM pg_database WHERE datname <> current_database()"
-					   " AND datname NOT IN (SELECT name FROM paxos.server_database))"
-				 : set == NULL || (set->n_steps == 0 && !paxos_large_objects_changed())
-					 ? ""
-					 : "AND dbid IN (SELECT oid FROM pg_database WHERE datname <> "
-					   "current_database())"),
+		psprintf(
+			"SELECT format('role \"%%s\" cannot be dropped because some objects of that node "
+			"depend on it', rolname) FROM pg_roles r JOIN pg_shdepend ON refobjid = r.oid"
+			" WHERE rolname = $4::name AND refclassid = 'pg_authid'::regclass"
+			" AND classid <> 'pg_auth_members'::regclass %s LIMIT 1",
+			paxos_server_is_whole()
+				? "AND dbid IN (SELECT oid FROM pg_database WHERE datname <> current_database()"
+				  " AND datname NOT IN (SELECT name FROM paxos.server_database))"
+			: set == NULL || (set->n_steps == 0 && !paxos_large_objects_changed())
+				? ""
+				: "AND dbid IN (SELECT oid FROM pg_database WHERE datname <> "
+				  "current_database())"),
 		name, "Drop or reassign those objects on that node.");
 }
 

@@ -284,12 +284,13 @@ is_here(int cluster)
 static void
 refuse_away_from_home(const Statement *s)
 {
-	ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					errmsg("cannot replicate %s together with other changes of this database", s->name),
-					errdetail("The statement is replicated through database \"%s\".",
-							  paxos_cluster_database(s->home)),
-					errhint("Issue it in a transaction of its own, or in that database."),
-					errhidestmt(true), errhidecontext(true)));
+	ereport(ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("cannot replicate %s together with other changes of this database", s->name),
+			 errdetail("The statement is replicated through database \"%s\".",
+					   paxos_cluster_database(s->home)),
+			 errhint("Issue it in a transaction of its own, or in that database."),
+			 errhidestmt(true), errhidecontext(true)));
 }
 
 static const Statement *
@@ -657,9 +658,10 @@ home_of(Node *stmt)
 	foreach (lc, names)
 	{
 		if (paxos_cluster_find(strVal(lfirst(lc))) != home)
-			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-							errmsg("cannot change the privileges on several databases in one statement"),
-							errhint("Issue one statement for each database.")));
+			ereport(ERROR,
+					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					 errmsg("cannot change the privileges on several databases in one statement"),
+					 errhint("Issue one statement for each database.")));
 	}
 	return home;
 }

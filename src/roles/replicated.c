@@ -276,7 +276,9 @@ paxos_roles_check(const PaxosDdlOp *op)
 	if (op->kind == PAXOS_DDL_ROLE || op->kind == PAXOS_DDL_RAISE)
 		return;
 	roles = paxos_roles_mentioned(op);
-	if (op->roles != 0 && op->roles != paxos_roles_digest(op, PaxosIsFurther(paxos_cluster) ? paxos_roles_of_fence() : roles))
+	if (op->roles != 0 &&
+		op->roles !=
+			paxos_roles_digest(op, PaxosIsFurther(paxos_cluster) ? paxos_roles_of_fence() : roles))
 		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 						errmsg("a role that the statement uses was changed concurrently"),
 						errhint("The statement might succeed if retried."), paxos_err_decided()));

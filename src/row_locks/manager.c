@@ -52,8 +52,7 @@ paxos_lock_manager_shmem_init(void)
 {
 	bool found;
 
-	shared = paxos_shmem_part("paxos row locks", paxos_lock_manager_shmem_size(),
-							 &found);
+	shared = paxos_shmem_part("paxos row locks", paxos_lock_manager_shmem_size(), &found);
 	manager_lock = paxos_lock_of(paxos_cluster, PAXOS_LWLOCK_ROW_LOCKS);
 	if (found)
 		return;

@@ -87,8 +87,7 @@ paxos_counter_shmem_init(void)
 {
 	bool found;
 
-	shared = paxos_shmem_part("paxos sequence counters",
-							 paxos_counter_shmem_size(), &found);
+	shared = paxos_shmem_part("paxos sequence counters", paxos_counter_shmem_size(), &found);
 	if (found)
 		return;
 	memset(shared, 0, paxos_counter_shmem_size());

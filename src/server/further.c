@@ -92,8 +92,9 @@ query(const char *sql)
 static char *
 extension_schema(void)
 {
-	return query("SELECT nspname FROM pg_catalog.pg_extension e JOIN pg_catalog.pg_namespace n"
-				 " ON n.oid OPERATOR(pg_catalog.=) extnamespace WHERE extname OPERATOR(pg_catalog.=) 'paxos_ext'");
+	return query(
+		"SELECT nspname FROM pg_catalog.pg_extension e JOIN pg_catalog.pg_namespace n"
+		" ON n.oid OPERATOR(pg_catalog.=) extnamespace WHERE extname OPERATOR(pg_catalog.=) 'paxos_ext'");
 }
 
 void
@@ -234,9 +235,10 @@ await_start(bool needs_leader)
 						: paxos_standing_in(paxos_cluster).membership < PAXOS_NO_CLUSTER)
 	{
 		if (paxos_now_us() > deadline)
-			ereport(ERROR, (errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
-							errmsg("the workers of database \"%s\" have not started", paxos_database),
-							errhint("Check the server log, and max_worker_processes.")));
+			ereport(ERROR,
+					(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
+					 errmsg("the workers of database \"%s\" have not started", paxos_database),
+					 errhint("Check the server log, and max_worker_processes.")));
 		(void) paxos_place_start_workers(paxos_cluster);
 		PAXOS_SLEEP(LOOK_MS, "PaxosStart");
 	}
@@ -332,8 +334,9 @@ ask_to_admit(const PaxosMember *sponsor, const PaxosMember *self, bool only_ask)
 
 	if (conn == NULL)
 		return error;
-	result = paxos_conn_query(conn, "SELECT paxos.admit($1::bigint, $2::text, $3::text, $4::boolean)",
-							  4, params, ADMIT_TIMEOUT_MS, &error);
+	result =
+		paxos_conn_query(conn, "SELECT paxos.admit($1::bigint, $2::text, $3::text, $4::boolean)", 4,
+						 params, ADMIT_TIMEOUT_MS, &error);
 	error = result != NULL ? NULL : error;
 	PQclear(result);
 	paxos_conn_close(conn);
@@ -359,9 +362,9 @@ find_sponsor(const PaxosRootView *root, bool only_ask)
 		if (why == NULL)
 			why = psprintf("member \"%s\": %s", m->name, error);
 	}
-	ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
-					errmsg("no member has added this node: %s",
-						   why != NULL ? why : "there is no other")));
+	ereport(ERROR,
+			(errcode(ERRCODE_CANNOT_CONNECT_NOW),
+			 errmsg("no member has added this node: %s", why != NULL ? why : "there is no other")));
 }
 
 /* Without a cluster that works, the tables that it would drop may be the last copy. */

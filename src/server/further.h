@@ -12,7 +12,7 @@ typedef struct PaxosRootView
 {
 	NameData schema; /* of the extension */
 	px_node self;
-	px_node first;           /* the member that is asked first */
+	px_node first; /* the member that is asked first */
 	bool only_first;
 	PaxosMemberList members; /* with the root's connection strings */
 } PaxosRootView;

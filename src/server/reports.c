@@ -59,7 +59,8 @@ leader_name(const PaxosStanding *s, int cluster, const char *database)
 		if (cluster == PAXOS_ROOT ? m->node == s->leader
 			: s->leader == s->self
 				? m->node == paxos_shared->node_id
-				: paxos_conninfo_hash(paxos_conninfo_for(m->conninfo, database)) == s->leader_address)
+				: paxos_conninfo_hash(paxos_conninfo_for(m->conninfo, database)) ==
+					  s->leader_address)
 			return m->name;
 	}
 	return NULL;
@@ -143,7 +144,8 @@ paxos_members_database_reports(PG_FUNCTION_ARGS)
 
 	paxos_require_database();
 	InitMaterializedSRF(fcinfo, 0);
-	foreach (lc, paxos_cluster == PAXOS_ROOT && paxos_server_is_whole() ? paxos_node_members() : NIL)
+	foreach (lc,
+			 paxos_cluster == PAXOS_ROOT && paxos_server_is_whole() ? paxos_node_members() : NIL)
 		questions[n++] = (PaxosQuestion){
 			lfirst(lc), "SELECT coalesce(pg_catalog.json_agg(d), '[]') FROM paxos.databases d"};
 	paxos_ask_members(questions, n, PAXOS_STATEMENT_APPLICATION "database");
@@ -152,10 +154,11 @@ paxos_members_database_reports(PG_FUNCTION_ARGS)
 		const PaxosQuestion *q = &questions[i];
 
 		/* The error can show a part of the connection string. */
-		Datum values[] = {CStringGetTextDatum(q->member->name),
-						  CStringGetTextDatum(q->error == NULL
-												  ? q->values[0]
-												  : "[{\"problem\": \"the member has not answered\"}]")};
+		Datum values[] = {
+			CStringGetTextDatum(q->member->name),
+			CStringGetTextDatum(q->error == NULL
+									? q->values[0]
+									: "[{\"problem\": \"the member has not answered\"}]")};
 
 		tuplestore_putvalues(result->setResult, result->setDesc, values, (bool[]){false, false});
 	}

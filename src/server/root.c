@@ -32,12 +32,12 @@
 #define FOLLOW_US UINT64CONST(15000000)
 
 /* The options of CREATE DATABASE that make another like it.  Some columns are missing in older versions of PostgreSQL. */
-#define OPTIONS_QUERY                                                                                  \
-	"SELECT format('ENCODING %L LC_COLLATE %L LC_CTYPE %L', pg_encoding_to_char(encoding),"            \
-	" datcollate, datctype) || CASE datlocprovider"                                                    \
+#define OPTIONS_QUERY                                                                                            \
+	"SELECT format('ENCODING %L LC_COLLATE %L LC_CTYPE %L', pg_encoding_to_char(encoding),"                      \
+	" datcollate, datctype) || CASE datlocprovider"                                                              \
 	" WHEN 'i' THEN format(' LOCALE_PROVIDER icu ICU_LOCALE %L', coalesce(j->>'daticulocale', j->>'datlocale'))" \
-	" WHEN 'b' THEN format(' LOCALE_PROVIDER builtin BUILTIN_LOCALE %L', j->>'datlocale')"             \
-	" ELSE ' LOCALE_PROVIDER libc' END || coalesce(' ICU_RULES ' || quote_literal(j->>'daticurules'), '')" \
+	" WHEN 'b' THEN format(' LOCALE_PROVIDER builtin BUILTIN_LOCALE %L', j->>'datlocale')"                       \
+	" ELSE ' LOCALE_PROVIDER libc' END || coalesce(' ICU_RULES ' || quote_literal(j->>'daticurules'), '')"       \
 	" FROM pg_database d, to_jsonb(d) j WHERE d.oid = $1::oid"
 
 typedef struct Change
@@ -131,8 +131,8 @@ paxos_root_await_members(int64 number)
 
 		for (int i = 0; i < n; i++)
 			q[i] = (PaxosQuestion){list_nth(members, i),
-								   "SELECT paxos.await_database($1::bigint, $2::bigint, $3::int)", 3,
-								   params};
+								   "SELECT paxos.await_database($1::bigint, $2::bigint, $3::int)",
+								   3, params};
 		paxos_ask_members(q, n, APPLICATION);
 		members = NIL;
 		for (int i = 0; i < n; i++)
@@ -185,11 +185,10 @@ list(const void *argument)
 	PaxosListing listing;
 	int voters;
 
-	op.is_template =
-		paxos_server_query("SELECT datistemplate FROM pg_database WHERE oid = $1::oid", 1, params)[0] ==
-		't';
-	op.connection_limit =
-		atoi(paxos_server_query("SELECT datconnlimit FROM pg_database WHERE oid = $1::oid", 1, params));
+	op.is_template = paxos_server_query("SELECT datistemplate FROM pg_database WHERE oid = $1::oid",
+										1, params)[0] == 't';
+	op.connection_limit = atoi(
+		paxos_server_query("SELECT datconnlimit FROM pg_database WHERE oid = $1::oid", 1, params));
 	paxos_listing_read(&listing);
 	op.room = paxos_root_require_room(listing.n + 1, op.name, place->existed, &voters);
 	if (paxos_root_submit(op))
@@ -213,7 +212,8 @@ paxos_root_list(int cluster)
 static void
 require_unused(const Change *c)
 {
-	const char *params[] = {psprintf(INT64_FORMAT, c->op.number), c->force ? NameStr(c->user) : NULL};
+	const char *params[] = {psprintf(INT64_FORMAT, c->op.number),
+							c->force ? NameStr(c->user) : NULL};
 	px_usec deadline = paxos_now_us() + SESSIONS_US;
 
 	for (;;)
@@ -240,11 +240,10 @@ change(const void *argument)
 	if (c->op.step == PAXOS_SERVER_DROP)
 		require_unused(c);
 	if (!paxos_root_submit(c->op))
-		ereport(ERROR,
-				(errcode(ERRCODE_UNDEFINED_DATABASE),
-				 c->op.step == PAXOS_SERVER_READY
-					 ? errmsg("the other members have given up the database")
-					 : errmsg("the database has been dropped concurrently")));
+		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_DATABASE),
+						c->op.step == PAXOS_SERVER_READY
+							? errmsg("the other members have given up the database")
+							: errmsg("the database has been dropped concurrently")));
 	paxos_root_await_members(c->op.number);
 	return NULL;
 }

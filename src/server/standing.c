@@ -103,13 +103,14 @@ paxos_room_for_databases(int members)
 void
 paxos_refuse_for_room(const char *where, int room)
 {
-	ereport(ERROR,
-			(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
-			 errmsg("there is no room for more replicated databases"),
-			 errdetail_plural("%s has room for %d database beside the first.",
-							  "%s has room for %d databases beside the first.", room, where, room),
-			 errhint("Drop a database, or increase paxos.max_databases on all nodes and restart them.  "
-					 "max_worker_processes and max_connections must be high enough for it.")));
+	ereport(
+		ERROR,
+		(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
+		 errmsg("there is no room for more replicated databases"),
+		 errdetail_plural("%s has room for %d database beside the first.",
+						  "%s has room for %d databases beside the first.", room, where, room),
+		 errhint("Drop a database, or increase paxos.max_databases on all nodes and restart them.  "
+				 "max_worker_processes and max_connections must be high enough for it.")));
 }
 
 char *
@@ -122,7 +123,8 @@ paxos_conninfo_for(const char *conninfo, const char *database)
 	for (const PQconninfoOption *o = options; o != NULL && o->keyword != NULL; o++)
 	{
 		const char *value = strcmp(o->keyword, "dbname") == 0 ? database : o->val;
-		bool quoted = value != NULL && (value[0] == '\0' || strpbrk(value, " \t\r\n\f\v'\\") != NULL);
+		bool quoted =
+			value != NULL && (value[0] == '\0' || strpbrk(value, " \t\r\n\f\v'\\") != NULL);
 
 		if (value == NULL)
 			continue;
@@ -153,7 +155,8 @@ paxos_is_in_line(int64 number)
 		return false;
 	AcceptInvalidationMessages();
 	tuple = SearchSysCacheCopy1(DATABASEOID, ObjectIdGetDatum(place.database));
-	return tuple != NULL && ((Form_pg_database) GETSTRUCT(tuple))->datistemplate == row->is_template &&
+	return tuple != NULL &&
+		   ((Form_pg_database) GETSTRUCT(tuple))->datistemplate == row->is_template &&
 		   ((Form_pg_database) GETSTRUCT(tuple))->datconnlimit == row->connection_limit;
 }
 
@@ -196,7 +199,8 @@ paxos_problem_set(int64 number, const char *text)
 	LWLockAcquire(PROBLEMS_LOCK, LW_EXCLUSIVE);
 	problem->number = text != NULL ? number : 0;
 	if (text != NULL)
-		strlcpy(problem->text, text, pg_mbcliplen(text, strlen(text), sizeof(problem->text) - 1) + 1);
+		strlcpy(problem->text, text,
+				pg_mbcliplen(text, strlen(text), sizeof(problem->text) - 1) + 1);
 	LWLockRelease(PROBLEMS_LOCK);
 }
 

@@ -91,7 +91,8 @@ sleep_briefly(void)
 static Form_pg_database
 database_named(const char *name)
 {
-	HeapTuple row = SearchSysCacheCopy1(DATABASEOID, ObjectIdGetDatum(get_database_oid(name, true)));
+	HeapTuple row =
+		SearchSysCacheCopy1(DATABASEOID, ObjectIdGetDatum(get_database_oid(name, true)));
 
 	return row != NULL ? (Form_pg_database) GETSTRUCT(row) : NULL;
 }
@@ -143,8 +144,9 @@ settled_number(const char *name)
 		row = paxos_listed(&listing, 0, name);
 		(void) paxos_place_get(paxos_place_named(name), &place);
 		AcceptInvalidationMessages();
-		if (row == NULL ? place.number == 0
-						: row->state == PAXOS_LISTED_READY && place.number == row->number && place.ready)
+		if (row == NULL
+				? place.number == 0
+				: row->state == PAXOS_LISTED_READY && place.number == row->number && place.ready)
 			return place.number;
 		problem = paxos_problem_of(place.number != 0 ? place.number : row->number);
 		if (paxos_now_us() > deadline)
@@ -176,10 +178,11 @@ take_place(Making *m)
 
 		if (settled_number(NameStr(m->place.name)) != 0 ||
 			(m->u != NULL && database_named(NameStr(m->place.name)) != NULL))
-			ereport(ERROR, (errcode(ERRCODE_DUPLICATE_DATABASE),
-							m->u != NULL
-								? errmsg("database \"%s\" already exists", NameStr(m->place.name))
-								: errmsg("database \"%s\" is replicated already", NameStr(m->place.name))));
+			ereport(ERROR,
+					(errcode(ERRCODE_DUPLICATE_DATABASE),
+					 m->u != NULL ? errmsg("database \"%s\" already exists", NameStr(m->place.name))
+								  : errmsg("database \"%s\" is replicated already",
+										   NameStr(m->place.name))));
 		(void) paxos_listing_copy(&listing);
 		if (listing.n >= room || paxos_now_us() > deadline)
 			paxos_refuse_for_room("This server", room);
@@ -211,8 +214,9 @@ execute_create(Making *m)
 					 (template->datistemplate || PaxosOwnsDatabase(template->oid, GetUserId()));
 
 	if (option_named(stmt->options, "oid") == NULL)
-		stmt->options = lappend(
-			stmt->options, makeDefElem("oid", (Node *) makeFloat(psprintf("%u", m->place.database)), -1));
+		stmt->options =
+			lappend(stmt->options,
+					makeDefElem("oid", (Node *) makeFloat(psprintf("%u", m->place.database)), -1));
 	if (holds_off)
 	{
 		(void) paxos_errand_in(cluster, catch_up, NULL, 0);
@@ -402,8 +406,8 @@ is_whole(PaxosRootView *root)
 		   database_named(paxos_cluster_database(PAXOS_ROOT)) != NULL && max_worker_processes > 0 &&
 		   paxos_now_us() < deadline)
 		sleep_briefly();
-	if (membership < PAXOS_JOINING || (membership != PAXOS_JOINING && membership != PAXOS_MEMBER &&
-									   !paxos_server_is_whole()))
+	if (membership < PAXOS_JOINING ||
+		(membership != PAXOS_JOINING && membership != PAXOS_MEMBER && !paxos_server_is_whole()))
 		return false;
 	paxos_root_catch_up(root);
 	return paxos_server_is_whole();
@@ -502,9 +506,10 @@ paxos_server_utility(PaxosUtility *u)
 
 	if (name != NULL && paxos_server_is_whole() && paxos_cluster_named(name) == PAXOS_ROOT &&
 		(IsA(stmt, DropdbStmt) || IsA(stmt, RenameStmt)) && !IsBinaryUpgrade)
-		ereport(ERROR, (errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
-						errmsg("the other databases of this server are replicated through \"%s\"", name),
-						errhint("Take this server out of its cluster first.")));
+		ereport(ERROR,
+				(errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
+				 errmsg("the other databases of this server are replicated through \"%s\"", name),
+				 errhint("Take this server out of its cluster first.")));
 	if (!may_concern_server(stmt, name) || !is_whole(root = palloc(sizeof(PaxosRootView))) ||
 		(!IsA(stmt, CreatedbStmt) && (number = settled_number(name)) == 0))
 	{
@@ -556,9 +561,10 @@ paxos_replicate_server(PG_FUNCTION_ARGS)
 
 	begin_call("paxos_replicate_server()");
 	if (!paxos_version_reached(PAXOS_VERSION_1_4))
-		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("paxos_replicate_server() needs version 1.4 on all members"),
-						errhint("Upgrade the members that paxos.cluster shows with an older one.")));
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("paxos_replicate_server() needs version 1.4 on all members"),
+				 errhint("Upgrade the members that paxos.cluster shows with an older one.")));
 	paxos_ddl_ask_for_own_table("server_database");
 	(void) paxos_root_require_room(1, NULL, false, &voters);
 	paxos_root_catch_up(root);
@@ -590,9 +596,10 @@ paxos_add_database(PG_FUNCTION_ARGS)
 		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_DATABASE),
 						errmsg("database \"%s\" is replicated already", name)));
 	if (!database_named(name)->datallowconn || strcmp(name, "template1") == 0)
-		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("cannot replicate database \"%s\"", name),
-						errdetail("It is one of PostgreSQL's templates, or allows no connections.")));
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot replicate database \"%s\"", name),
+				 errdetail("It is one of PostgreSQL's templates, or allows no connections.")));
 	namestrcpy(&m->place.name, name);
 	m->place.existed = true;
 	m->force = !PG_ARGISNULL(1) && PG_GETARG_BOOL(1);

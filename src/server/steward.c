@@ -183,9 +183,8 @@ create(Case *c)
 {
 	const char *name = NameStr(c->row->name);
 	Oid namesake = get_database_oid(name, true);
-	int64 number = OidIsValid(namesake) && paxos_place_named(name) < 0
-					   ? paxos_further_inspect(namesake)
-					   : 0;
+	int64 number =
+		OidIsValid(namesake) && paxos_place_named(name) < 0 ? paxos_further_inspect(namesake) : 0;
 	Relation rel;
 	Node *stmt;
 
@@ -203,10 +202,11 @@ create(Case *c)
 	table_close(rel, AccessShareLock);
 	c->cluster = paxos_place_give(&c->place, false);
 	if (c->cluster < 0)
-		ereport(ERROR, (errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
-						paxos_place_named(name) >= 0
-							? errmsg("another database of this name is still here")
-							: errmsg("this server has no room for it; increase paxos.max_databases")));
+		ereport(ERROR,
+				(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
+				 paxos_place_named(name) >= 0
+					 ? errmsg("another database of this name is still here")
+					 : errmsg("this server has no room for it; increase paxos.max_databases")));
 
 	/* From here on nobody gets in, but somebody can have come since the first look. */
 	if (c->place.existed && paxos_further_inspect(namesake) != number)
@@ -275,7 +275,8 @@ send_privileges(int cluster, Oid database)
 	LOCKTAG tag;
 
 	SET_LOCKTAG_OBJECT(tag, InvalidOid, DatabaseRelationId, database, 1);
-	if (!shared->privileges_changed || LockAcquire(&tag, ShareLock, false, true) == LOCKACQUIRE_NOT_AVAIL)
+	if (!shared->privileges_changed ||
+		LockAcquire(&tag, ShareLock, false, true) == LOCKACQUIRE_NOT_AVAIL)
 		return;
 	shared->privileges_changed = false;
 	UnlockSharedObject(DatabaseRelationId, database, 1, ShareLock);
@@ -402,7 +403,8 @@ is_founder_gone(const Case *c)
 		return true; /* a session at work would own the place */
 	LWLockAcquire(paxos_proposer_lock, LW_SHARED);
 	for (int i = 0; i < paxos_shared->n_peers; i++)
-		connected |= paxos_shared->peers[i].node == c->row->origin && paxos_shared->peers[i].connected;
+		connected |=
+			paxos_shared->peers[i].node == c->row->origin && paxos_shared->peers[i].connected;
 	LWLockRelease(paxos_proposer_lock);
 	if (connected || root.leader != root.self)
 		c->memo->gone_since = 0;
@@ -607,7 +609,8 @@ go_round(void)
 	(void) paxos_listing_copy(&now);
 	busy |= now.n != listing.n || now.whole != listing.whole;
 	for (int i = 0; i < now.n && i < listing.n; i++)
-		busy |= now.rows[i].number != listing.rows[i].number || now.rows[i].state != listing.rows[i].state;
+		busy |= now.rows[i].number != listing.rows[i].number ||
+				now.rows[i].state != listing.rows[i].state;
 }
 
 void

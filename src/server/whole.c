@@ -61,8 +61,9 @@ in_one_database(const void *argument)
 	else if (task->what == PAXOS_ALL_LEAVE)
 		paxos_leave_here(false);
 	else if (task->what == PAXOS_ALL_DETACH)
-		(void) call(psprintf("paxos_detach_database(%s)",
-							 paxos_standing_in(paxos_cluster).config.n_members > 1 ? "true" : "false"));
+		(void) call(
+			psprintf("paxos_detach_database(%s)",
+					 paxos_standing_in(paxos_cluster).config.n_members > 1 ? "true" : "false"));
 	else if (task->what == PAXOS_ALL_TRUST && membership == PAXOS_FENCED)
 		(void) call("paxos_trust_node(true)");
 	else if (task->what == PAXOS_ALL_RECOVER)
@@ -112,10 +113,11 @@ void
 paxos_refuse_in_further_database(const char *function)
 {
 	if (PaxosIsFurther(paxos_cluster))
-		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("cannot call %s in this database", function),
-						errdetail("It is replicated as a part of the whole server."),
-						errhint("Call it in database \"%s\".", paxos_cluster_database(PAXOS_ROOT))));
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("cannot call %s in this database", function),
+				 errdetail("It is replicated as a part of the whole server."),
+				 errhint("Call it in database \"%s\".", paxos_cluster_database(PAXOS_ROOT))));
 }
 
 /* Numbers are enough: the members of a further database change only towards those of the root. */
@@ -138,9 +140,10 @@ paxos_further_await_members(void)
 				break;
 			if (paxos_now_us() > deadline)
 			{
-				ereport(WARNING,
-						(errmsg("database \"%s\" has not followed the change yet", NameStr(place.name)),
-						 errhint("Check paxos.cluster_databases before you stop another member.")));
+				ereport(
+					WARNING,
+					(errmsg("database \"%s\" has not followed the change yet", NameStr(place.name)),
+					 errhint("Check paxos.cluster_databases before you stop another member.")));
 				break;
 			}
 			PAXOS_SLEEP(LOOK_MS, "PaxosDatabase");

@@ -75,8 +75,7 @@ paxos_queue_shmem_init(void)
 	bool found_queue;
 	dsa_area *a;
 
-	paxos_queue =
-		paxos_shmem_part("paxos queue", paxos_queue_shmem_size(), &found_queue);
+	paxos_queue = paxos_shmem_part("paxos queue", paxos_queue_shmem_size(), &found_queue);
 	if (found_queue)
 		return;
 

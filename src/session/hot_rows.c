@@ -40,8 +40,7 @@ paxos_rotation_shmem_init(void)
 {
 	bool found;
 
-	rotation =
-		paxos_shmem_part("paxos rotation", paxos_rotation_shmem_size(), &found);
+	rotation = paxos_shmem_part("paxos rotation", paxos_rotation_shmem_size(), &found);
 	if (!found)
 		memset(rotation, 0, sizeof(px_rotation));
 }

@@ -67,8 +67,7 @@ paxos_hand_over_shmem_init(void)
 {
 	bool found;
 
-	hand_over =
-		paxos_shmem_part("paxos hand over", paxos_hand_over_shmem_size(), &found);
+	hand_over = paxos_shmem_part("paxos hand over", paxos_hand_over_shmem_size(), &found);
 	if (found)
 		return;
 	pg_atomic_init_u32(&hand_over->awaited, 0);

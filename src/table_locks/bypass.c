@@ -123,8 +123,7 @@ paxos_bypass_shmem_init(void)
 {
 	bool found;
 
-	bypass =
-		paxos_shmem_part("paxos lock bypass", paxos_bypass_shmem_size(), &found);
+	bypass = paxos_shmem_part("paxos lock bypass", paxos_bypass_shmem_size(), &found);
 	if (found)
 		return;
 	memset(bypass, 0, paxos_bypass_shmem_size());
