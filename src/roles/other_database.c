@@ -42,7 +42,6 @@
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "base/subtransaction.h"
-#include "base/utility.h"
 #include "replicated/closed.h"
 #include "replicated/database.h"
 #include "replicated/server.h"
@@ -285,12 +284,13 @@ is_here(int cluster)
 static void
 refuse_away_from_home(const Statement *s)
 {
-	ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					errmsg("cannot replicate %s together with other changes of this database", s->name),
-					errdetail("The statement is replicated through database \"%s\".",
-							  paxos_cluster_database(s->home)),
-					errhint("Issue it in a transaction of its own, or in that database."),
-					errhidestmt(true), errhidecontext(true)));
+	ereport(ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("cannot replicate %s together with other changes of this database", s->name),
+			 errdetail("The statement is replicated through database \"%s\".",
+					   paxos_cluster_database(s->home)),
+			 errhint("Issue it in a transaction of its own, or in that database."),
+			 errhidestmt(true), errhidecontext(true)));
 }
 
 static const Statement *
@@ -492,10 +492,14 @@ pass(void *arg)
 	paxos_utility_pass(arg);
 }
 
+/* The guard is next in the chain, and would send the statement through this database's log. */
 static void
 skip_guard(void *arg)
 {
-	paxos_utility_next(arg);
+	PaxosUtility u = *(PaxosUtility *) arg;
+
+	u.rest++;
+	paxos_utility_pass(&u);
 }
 
 /* A statement that fails can use up a command ID, too, and its error can be caught. */
@@ -654,9 +658,10 @@ home_of(Node *stmt)
 	foreach (lc, names)
 	{
 		if (paxos_cluster_find(strVal(lfirst(lc))) != home)
-			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-							errmsg("cannot change the privileges on several databases in one statement"),
-							errhint("Issue one statement for each database.")));
+			ereport(ERROR,
+					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					 errmsg("cannot change the privileges on several databases in one statement"),
+					 errhint("Issue one statement for each database.")));
 	}
 	return home;
 }

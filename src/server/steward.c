@@ -172,19 +172,24 @@ submit(PaxosServerStep step, int64 number)
 /* ---- a database comes ---- */
 
 static void
+refuse_namesake(void)
+{
+	ereport(ERROR, (errcode(ERRCODE_DUPLICATE_DATABASE),
+					errmsg("a local database of this name is in the way; rename or drop it")));
+}
+
+static void
 create(Case *c)
 {
 	const char *name = NameStr(c->row->name);
 	Oid namesake = get_database_oid(name, true);
-	int64 number = OidIsValid(namesake) && paxos_place_named(name) < 0
-					   ? paxos_further_inspect(namesake)
-					   : 0;
+	int64 number =
+		OidIsValid(namesake) && paxos_place_named(name) < 0 ? paxos_further_inspect(namesake) : 0;
 	Relation rel;
 	Node *stmt;
 
 	if (number != 0 && number != c->row->number)
-		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_DATABASE),
-						errmsg("a local database of this name is in the way; rename or drop it")));
+		refuse_namesake();
 	rel = table_open(DatabaseRelationId, AccessShareLock);
 	c->place = (PaxosDatabasePlace){
 		.number = c->row->number,
@@ -197,10 +202,18 @@ create(Case *c)
 	table_close(rel, AccessShareLock);
 	c->cluster = paxos_place_give(&c->place, false);
 	if (c->cluster < 0)
-		ereport(ERROR, (errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
-						paxos_place_named(name) >= 0
-							? errmsg("another database of this name is still here")
-							: errmsg("this server has no room for it; increase paxos.max_databases")));
+		ereport(ERROR,
+				(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
+				 paxos_place_named(name) >= 0
+					 ? errmsg("another database of this name is still here")
+					 : errmsg("this server has no room for it; increase paxos.max_databases")));
+
+	/* From here on nobody gets in, but somebody can have come since the first look. */
+	if (c->place.existed && paxos_further_inspect(namesake) != number)
+	{
+		paxos_place_free(c->cluster);
+		refuse_namesake();
+	}
 	if (c->place.existed)
 		return;
 	stmt = parse(psprintf("CREATE DATABASE %s TEMPLATE template0 OID %u %s", quote_identifier(name),
@@ -262,7 +275,8 @@ send_privileges(int cluster, Oid database)
 	LOCKTAG tag;
 
 	SET_LOCKTAG_OBJECT(tag, InvalidOid, DatabaseRelationId, database, 1);
-	if (!shared->privileges_changed || LockAcquire(&tag, ShareLock, false, true) == LOCKACQUIRE_NOT_AVAIL)
+	if (!shared->privileges_changed ||
+		LockAcquire(&tag, ShareLock, false, true) == LOCKACQUIRE_NOT_AVAIL)
 		return;
 	shared->privileges_changed = false;
 	UnlockSharedObject(DatabaseRelationId, database, 1, ShareLock);
@@ -389,7 +403,8 @@ is_founder_gone(const Case *c)
 		return true; /* a session at work would own the place */
 	LWLockAcquire(paxos_proposer_lock, LW_SHARED);
 	for (int i = 0; i < paxos_shared->n_peers; i++)
-		connected |= paxos_shared->peers[i].node == c->row->origin && paxos_shared->peers[i].connected;
+		connected |=
+			paxos_shared->peers[i].node == c->row->origin && paxos_shared->peers[i].connected;
 	LWLockRelease(paxos_proposer_lock);
 	if (connected || root.leader != root.self)
 		c->memo->gone_since = 0;
@@ -594,7 +609,8 @@ go_round(void)
 	(void) paxos_listing_copy(&now);
 	busy |= now.n != listing.n || now.whole != listing.whole;
 	for (int i = 0; i < now.n && i < listing.n; i++)
-		busy |= now.rows[i].number != listing.rows[i].number || now.rows[i].state != listing.rows[i].state;
+		busy |= now.rows[i].number != listing.rows[i].number ||
+				now.rows[i].state != listing.rows[i].state;
 }
 
 void
