@@ -36,6 +36,7 @@
 #include "base/clusters.h"
 #include "base/compat.h"
 #include "base/error.h"
+#include "base/places.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "session/doomed.h"
@@ -77,6 +78,7 @@ typedef struct Doomed
 } Doomed;
 
 static Doomed *doomed = NULL;
+static Doomed *doomed_of[PAXOS_MAX_ALL_CLUSTERS];
 
 /* this process */
 bool paxos_began_behind = false;
@@ -100,6 +102,7 @@ paxos_doomed_shmem_init(void)
 	bool found;
 
 	doomed = paxos_shmem_part("paxos doomed", paxos_doomed_shmem_size(), &found);
+	doomed_of[paxos_cluster] = doomed;
 	if (found)
 		return;
 	memset(doomed, 0, paxos_doomed_shmem_size());
@@ -421,20 +424,25 @@ void
 paxos_doom(int number, int pid, LocalTransactionId transaction, const LOCKTAG *tag, LOCKMODE mode,
 		   px_usec seen_us)
 {
+	int cluster = paxos_cluster;
 	Entry *e;
 
 	if (number < 0 || number >= MaxBackends)
 		return;
-	e = &doomed->entries[number];
-	LWLockAcquire(paxos_queue_lock, LW_EXCLUSIVE);
+
+	/* On a replicated server, a session of any database can hold the lock of a role. */
+	if (paxos_n_places > 0)
+		cluster = Max(paxos_place_of_database(GetPGProcByNumber(number)->databaseId), PAXOS_ROOT);
+	e = &doomed_of[cluster]->entries[number];
+	LWLockAcquire(paxos_lock_of(cluster, PAXOS_LWLOCK_QUEUE), LW_EXCLUSIVE);
 	e->canceled_pid = pid;
 	e->canceled_us = seen_us;
 	e->canceled_in = transaction;
 	e->canceled_for = *tag;
 	e->canceled_mode = mode;
 	if (e->pid == pid && e->doom != PAXOS_DOOMED_LOST)
-		e->doom = meets(e) ? PAXOS_DOOMED_LOST : PAXOS_DOOMED_UNKNOWN;
-	LWLockRelease(paxos_queue_lock);
+		e->doom = cluster == paxos_cluster && meets(e) ? PAXOS_DOOMED_LOST : PAXOS_DOOMED_UNKNOWN;
+	LWLockRelease(paxos_lock_of(cluster, PAXOS_LWLOCK_QUEUE));
 }
 
 bool

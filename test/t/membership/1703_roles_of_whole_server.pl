@@ -99,9 +99,9 @@ is(everywhere(q{SELECT count(*) FROM pg_roles WHERE rolname IN ('brief', 'needed
 for my $i (1 .. 10)
 {
 	$n1->sql("CREATE ROLE r$i");
-	my $grant = $n2->start_sql(($i % 2 ? 'BEGIN; ' : '') . "GRANT SELECT ON t TO r$i; COMMIT", @d);
-	my @results = ($n3->try("SELECT pg_sleep(0.004 * $i); DROP ROLE r$i"), $n2->finish_sql($grant));
-	is(scalar(grep { $_->{ok} } @results) < 2, 1, "of GRANT and DROP ROLE, at most one succeeds: $results[0]{sqlstate} $results[1]{sqlstate}");
+	my $grant = $n2->start_sql('SELECT pg_sleep(' . 0.02 * (10 - $i) . '); ' . ($i % 2 ? 'BEGIN; ' : '') . "GRANT SELECT ON t TO r$i; COMMIT", @d);
+	my @results = ($n3->try("DROP ROLE r$i"), $n2->finish_sql($grant));
+	like("$results[0]{sqlstate} $results[1]{sqlstate}", qr/^(00000 (42704|40001|55000)|(2BP01|40001) (00000|40001))$/, 'of DROP ROLE and GRANT, at most one succeeds');
 }
 same_again('and no node is stuck');
 my @roles = split /,/, everywhere(q{SELECT string_agg(rolname, ' ' ORDER BY rolname), (SELECT md5(relacl::text) FROM pg_class WHERE relname = 't') FROM pg_roles}, @d);
