@@ -15,6 +15,7 @@
 #include "admin/ask_members.h"
 #include "base/catalog_scan.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/places.h"
 #include "base/require.h"
 #include "base/settings.h"
@@ -180,7 +181,7 @@ paxos_sql_database_room(PG_FUNCTION_ARGS)
 		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_DATABASE),
 						errmsg("database \"%s\" already exists", name),
 						errdetail("It is a local database of that node.")));
-	PG_RETURN_INT32(paxos_room_for_databases(PG_GETARG_INT32(2)));
+	PG_RETURN_INT32(paxos_room_for_databases(Min(PG_GETARG_INT32(2), PX_MAX_MEMBERS)));
 }
 
 /* paxos.await_database(number bigint, slot bigint, timeout_ms int) RETURNS text; NULL if this node has followed, else its problem or '' */
@@ -192,6 +193,9 @@ paxos_sql_await_database(PG_FUNCTION_ARGS)
 	char *problem;
 
 	paxos_require_member();
+	if (paxos_n_places == 0)
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("this server has no room for further databases")));
 	while (paxos_applied_here() < (px_slot) PG_GETARG_INT64(1) ||
 		   (number != 0 && !paxos_is_in_line(number)))
 	{

@@ -83,6 +83,10 @@ my %known = (
 	shared_settings => { good => [] },
 	drain => { good => [ "'-1s'" ], fails => '22004|22023' },
 	act_for => { good => [ @head, $node, 0, 0, 'false', "''", 0, 0, 0 ], fails => '00000|22003|55000|0A000' },
+	admit => { good => [ 1, 'NULL', "'new'", 'true' ], fails => '22004|55000' },
+	await_database => { good => [ 1, 1, 0 ], fails => '00000|55000' },
+	check_drop => { good => [ 1, 'NULL' ], any => [qw(number forcer)], fails => '00000' },
+	database_room => { good => [ "'none'", 'false', 3 ], any => [qw(name converts members)], fails => '00000|22004' },
 	check_roles => { good => [ @head, "'{node}'" ], any => [qw(roles)] },
 	greet => { good => [ @head, $incarnation, $instance, 0, 0, 0, $node, $version ],
 		lie => [qw(speaks incarnation instance remembered_incarnation remembered_promised remembered_accepted)] },
@@ -129,7 +133,7 @@ my %known = (
 	lastval => { good => [], fails => '55000' },
 	member_kind => { good => [ $node ], any => [qw(node_id)], fails => '00000' },
 	function_depends_on => { good => [ "'lower(text)'" ], any => [qw(function)] },
-	map { $_ => { good => [] } } qw(activity_reports conversion_status lock_wait_status member_conninfos parallel_apply_status role_definitions row_lock_manager),
+	map { $_ => { good => [] } } qw(activity_reports conversion_status database_reports members_database_reports lock_wait_status member_conninfos parallel_apply_status role_definitions row_lock_manager),
 	  qw(find_unportable_definitions member_reports member_status more_node_stats node_alarms node_latencies node_stats node_status session_waits snapshot_status));
 
 # name, kind, strict, then each input argument as name:type (not those a procedure answers with)
