@@ -21,6 +21,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "net/connection.h"
+#include "server/whole.h"
 
 PG_FUNCTION_INFO_V1(paxos_remove_member);
 PG_FUNCTION_INFO_V1(paxos_promote_member);
@@ -43,6 +44,23 @@ force_argument(FunctionCallInfo fcinfo, int n)
 	return !PG_ARGISNULL(n) && PG_GETARG_BOOL(n);
 }
 
+static void
+begin_change(const char *function)
+{
+	paxos_refuse_in_further_database(function);
+	paxos_members_begin_change(function);
+}
+
+static Datum
+propose(FunctionCallInfo fcinfo, const PaxosMemberList *before, PaxosMemberList *wanted)
+{
+	px_slot slot = paxos_members_propose(before, wanted, force_argument(fcinfo, 1));
+
+	paxos_further_await_members();
+	fcinfo->isnull = slot == 0;
+	return Int64GetDatum((int64) slot);
+}
+
 /* paxos_remove_member(member text, force boolean DEFAULT false) */
 Datum
 paxos_remove_member(PG_FUNCTION_ARGS)
@@ -50,18 +68,14 @@ paxos_remove_member(PG_FUNCTION_ARGS)
 	PaxosMemberList before;
 	PaxosMemberList members;
 	PaxosMember *m;
-	px_slot slot;
 
-	paxos_members_begin_change("paxos_remove_member()");
+	begin_change("paxos_remove_member()");
 	paxos_members_now(&before);
 	members = before;
 	m = paxos_members_find(&members, who_argument(fcinfo));
 	memmove(m, m + 1, (&members.m[members.n] - (m + 1)) * sizeof(*m));
 	members.n--;
-	slot = paxos_members_propose(&before, &members, force_argument(fcinfo, 1));
-	if (slot == 0)
-		PG_RETURN_NULL();
-	PG_RETURN_INT64((int64) slot);
+	return propose(fcinfo, &before, &members);
 }
 
 static Datum
@@ -71,7 +85,7 @@ set_voter(FunctionCallInfo fcinfo, const char *function, bool voter)
 	PaxosMemberList members;
 	PaxosMember *m;
 
-	paxos_members_begin_change(function);
+	begin_change(function);
 	paxos_members_now(&before);
 	members = before;
 	m = paxos_members_find(&members, who_argument(fcinfo));
@@ -79,7 +93,7 @@ set_voter(FunctionCallInfo fcinfo, const char *function, bool voter)
 		PG_RETURN_INT64((int64) members.slot);
 	m->voter = voter;
 	m->joining = false;
-	PG_RETURN_INT64((int64) paxos_members_propose(&before, &members, force_argument(fcinfo, 1)));
+	return propose(fcinfo, &before, &members);
 }
 
 /* paxos_promote_member(member text, force boolean DEFAULT false) */
@@ -127,7 +141,7 @@ paxos_alter_member(PG_FUNCTION_ARGS)
 	char *conninfo = NULL;
 	char *name = NULL;
 
-	paxos_members_begin_change("paxos_alter_member()");
+	begin_change("paxos_alter_member()");
 	if (!PG_ARGISNULL(1))
 		conninfo = text_to_cstring(PG_GETARG_TEXT_PP(1));
 	if (!PG_ARGISNULL(2))
@@ -171,7 +185,7 @@ paxos_transfer_leadership(PG_FUNCTION_ARGS)
 	char *version;
 	char *self;
 
-	paxos_members_begin_change("paxos_transfer_leadership()");
+	begin_change("paxos_transfer_leadership()");
 	if (!PG_ARGISNULL(0))
 	{
 		PaxosMemberList members;

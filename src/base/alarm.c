@@ -58,6 +58,9 @@ static const struct
 		 "Decide which cluster to keep, because both may accept writes.  Keep clients away from the "
 		 "other, save the rows that only it has, and call paxos_leave_cluster(force => true) on its "
 		 "nodes."},
+	[PAXOS_ALARM_DATABASE] =
+		{"database",
+		 "See the column \"problem\" of paxos.databases, and paxos.alarms in that database."},
 	[PAXOS_ALARM_TWIN] =
 		{"twin", "Stop whichever of the two servers is the copy, and never start it again."},
 	[PAXOS_ALARM_STUCK] =
@@ -144,6 +147,12 @@ static const struct
 		 "It keeps its locks on all nodes.  Start its transaction manager, or find out the decision and run COMMIT PREPARED or ROLLBACK PREPARED."},
 	[PAXOS_ALARM_DRAINING] = {"draining", "Restart the server, or call paxos_undrain()."},
 };
+
+const char *
+paxos_alarm_name(PaxosAlarmKind kind)
+{
+	return kinds[kind].name;
+}
 
 const char *
 paxos_alarm_hint(PaxosAlarmKind kind)

@@ -11,12 +11,15 @@
 #include "analyze/queue.h"
 #include "apply/command.h"
 #include "apply/execute_set.h"
+#include "apply/execution.h"
 #include "apply/verify.h"
 #include "base/shmem.h"
 #include "ddl/apply/definition.h"
 #include "keyed/keyed_row.h"
 #include "prepared/apply.h"
+#include "replicated/server.h"
 #include "replicated/window.h"
+#include "roles/fence.h"
 #include "session/missed_ddl.h"
 
 static void
@@ -49,6 +52,23 @@ execute_missed(const PaxosCommandCall *call, PaxosCommandResult *result)
 	*result = (PaxosCommandResult){.applied = true};
 }
 
+/* A transaction that has changed definitions must notice a fence, its release, and a database that it has not fenced. */
+static void
+execute_server(const PaxosCommandCall *call, PaxosCommandResult *result)
+{
+	PaxosServerStep step = call->command->u.server.step;
+	uint64 definitions = px_key_definitions();
+
+	*result =
+		(PaxosCommandResult){.applied = paxos_server_apply(&call->command->u.server, call->origin)};
+	if (result->applied && (step == PAXOS_SERVER_FENCE || step == PAXOS_SERVER_RELEASE ||
+							step == PAXOS_SERVER_CREATE || step == PAXOS_SERVER_CONVERT))
+		paxos_window_note(paxos_execution.working, call->slot, &definitions, 1);
+}
+
+void (*const paxos_command_await_other_logs)(const PaxosCommand *command,
+											 px_slot slot) = paxos_order_await;
+
 const PaxosCommandHandler paxos_command_handlers[] = {
 	[PAXOS_COMMAND_KEYED] = {paxos_keyed_execute},
 	[PAXOS_COMMAND_LIST] = {paxos_keyed_execute},
@@ -61,4 +81,5 @@ const PaxosCommandHandler paxos_command_handlers[] = {
 	[PAXOS_COMMAND_MISSED] = {execute_missed},
 	[PAXOS_COMMAND_PREPARE] = {paxos_prepare_execute},
 	[PAXOS_COMMAND_FINISH] = {paxos_finish_execute, .skip = paxos_finish_skip},
+	[PAXOS_COMMAND_SERVER] = {execute_server},
 };

@@ -79,6 +79,7 @@
 #include "replicated/history.h"
 #include "replicated/parts.h"
 #include "replicated/request.h"
+#include "replicated/server.h"
 #include "replicated/turn.h"
 #include "replicated/watermark.h"
 #include "replicated/window.h"
@@ -811,6 +812,9 @@ paxos_learner_load(void)
 		now.applied > 0 && paxos_witness != (now.digest == PAXOS_DIGEST_OF_WITNESS);
 	paxos_learner.newcomer = paxos_snapshot_needed() || paxos_learner.other_kind;
 	paxos_prepared_load();
+
+	pg_atomic_write_u64(&paxos_shared->defined_at, now.applied);
+	paxos_listing_changed();
 
 	/* Before the watermark is published: who sees that this node has the data finds it open. */
 	if (paxos_learner.newcomer)

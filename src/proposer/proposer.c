@@ -215,6 +215,18 @@ election_timeout_us(void)
 	return (px_usec) Max(paxos_election_timeout_ms, 2 * paxos_heartbeat_interval_ms) * 1000;
 }
 
+static void
+retime(PaxosLife *life)
+{
+	px_proposer_retime(life->core, (px_usec) paxos_heartbeat_interval_ms * 1000,
+					   election_timeout_us(), election_timeout_us(),
+					   (uint16_t) Min(paxos_pipeline_depth, PX_MAX_WINDOW));
+}
+
+/* The first election of a further database has a short timeout, until it is won or the usual one has passed. */
+#define FOUNDING_US 20000
+static bool founds = false;
+
 /* ---- what sessions want ---- */
 
 /* Is there somebody who would take a batch now? */
@@ -522,6 +534,11 @@ tick_row_locks(PaxosLife *life)
 {
 	px_lock_view view;
 
+	if (founds && (life->ready || life->now > life->begun_at + election_timeout_us()))
+	{
+		founds = false;
+		retime(life);
+	}
 	if (life->now < life->row_locks_at && !life->status_stale && !paxos_lock_manager_wants_tick())
 		return life->row_locks_at;
 	make_room_if_unfit(life);
@@ -675,9 +692,7 @@ reload_settings(PaxosLife *life)
 	/* fsync may have been switched off: that fences the node (protocol.md § 10),
 	 * and check_identity() will see it */
 	(void) paxos_look_up_membership();
-	px_proposer_retime(life->core, (px_usec) paxos_heartbeat_interval_ms * 1000,
-					   election_timeout_us(), election_timeout_us(),
-					   (uint16_t) Min(paxos_pipeline_depth, PX_MAX_WINDOW));
+	retime(life);
 }
 
 /*
@@ -761,6 +776,14 @@ begin_life(PaxosLife *life)
 	params.read_leases = true;
 	params.read_lease_us = READ_LEASE_US;
 	params.drift_ppm = LEASE_DRIFT_PPM;
+
+	/* CREATE DATABASE waits for the first election, and its only member has nobody to wait for. */
+	founds = PaxosIsFurther(paxos_cluster) && life->config.slot == 0 && life->config.n_members == 1;
+	if (founds)
+	{
+		params.heartbeat_us = FOUNDING_US / 2;
+		params.election_timeout_us = params.lease_us = FOUNDING_US;
+	}
 
 	/* Large, and mostly never touched: the system gives it page by page. */
 	bytes = px_proposer_bytes(&params);

@@ -95,6 +95,7 @@ any(const PaxosCommand *command, IsHeld is_held, const void *arg)
 		case PAXOS_COMMAND_MISSED:
 		case PAXOS_COMMAND_PREPARE:
 		case PAXOS_COMMAND_FINISH:
+		case PAXOS_COMMAND_SERVER:
 		case PAXOS_COMMAND_PART:
 			break;
 	}

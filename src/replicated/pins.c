@@ -69,7 +69,7 @@ paxos_pins_shmem_init(void)
 {
 	bool found;
 
-	shared = ShmemInitStruct(paxos_shmem_name("paxos pins"), paxos_pins_shmem_size(), &found);
+	shared = paxos_shmem_part("paxos pins", paxos_pins_shmem_size(), &found);
 	pins = (px_pins *) ((char *) shared + MAXALIGN(sizeof(Shared)));
 	lock = paxos_lock_of(paxos_cluster, PAXOS_LWLOCK_PINS);
 	paxos_pinned_sets = &shared->n_sets;
