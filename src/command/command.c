@@ -549,9 +549,12 @@ put_server(StringInfo buf, const PaxosServerOp *op)
 static uint64
 stamp_for(const PaxosCommand *command)
 {
+	bool has_set = command->kind == PAXOS_COMMAND_SET || command->kind == PAXOS_COMMAND_PREPARE;
+
 	return PaxosIsFurther(paxos_cluster) &&
 				   (command->kind == PAXOS_COMMAND_DDL ||
-					(command->kind == PAXOS_COMMAND_SET && PaxosSetDefines(&command->u.set)))
+					(has_set && PaxosSetDefines(&command->u.set)) ||
+					(command->kind == PAXOS_COMMAND_FINISH && command->u.finish.has_ddl))
 			   ? paxos_stamp_of_roles()
 			   : 0;
 }

@@ -17,6 +17,7 @@
 #include "ddl/apply/definition.h"
 #include "keyed/keyed_row.h"
 #include "prepared/apply.h"
+#include "replicated/pins.h"
 #include "replicated/server.h"
 #include "replicated/window.h"
 #include "roles/fence.h"
@@ -58,7 +59,14 @@ execute_server(const PaxosCommandCall *call, PaxosCommandResult *result)
 {
 	PaxosServerStep step = call->command->u.server.step;
 	uint64 definitions = px_key_definitions();
+	px_slot blocker = step == PAXOS_SERVER_FENCE ? paxos_pins_stop_keyed(&definitions, 1) : 0;
 
+	/* A prepared transaction cannot be tried again, so the roles that it may name must stay. */
+	if (blocker != 0)
+	{
+		paxos_pins_result(blocker, result);
+		return;
+	}
 	*result =
 		(PaxosCommandResult){.applied = paxos_server_apply(&call->command->u.server, call->origin)};
 	if (result->applied && (step == PAXOS_SERVER_FENCE || step == PAXOS_SERVER_RELEASE ||

@@ -124,6 +124,7 @@ paxos_transaction_check_prepare(void)
 	paxos_snapshot_send_before_commit();
 	check_transaction(true);
 	paxos_advisory_before_prepare();
+	paxos_order_before_prepare();
 	paxos_dependents_before_commit();
 	paxos_refuse_unreplaced_calls();
 }

@@ -21,11 +21,13 @@
 
 #include "base/builtin_call.h"
 #include "base/compat.h"
+#include "base/places.h"
 #include "base/require.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "prepared/list.h"
 #include "prepared/table.h"
+#include "replicated/pins.h"
 #include "session/wait.h"
 #include "tables/table.h"
 
@@ -117,6 +119,31 @@ add_replicated(ReturnSetInfo *set)
 	}
 }
 
+/* As far as this node has applied their logs, and without owners.  DROP DATABASE looks for them (paxos.check_drop()). */
+static void
+add_of_further_databases(ReturnSetInfo *set)
+{
+	for (int cluster = paxos_n_clusters; cluster < PaxosAllClusters(); cluster++)
+	{
+		PaxosDatabasePlace place;
+		ListCell *lc;
+
+		if (!paxos_place_get(cluster, &place) || place.database == MyDatabaseId)
+			continue;
+		foreach (lc, paxos_pins_in(cluster))
+		{
+			const PaxosPinned *one = lfirst(lc);
+			Datum values[COLUMNS] = {0};
+			bool nulls[COLUMNS] = {[COLUMN_TRANSACTION] = true, [COLUMN_OWNER] = true};
+
+			values[COLUMN_GID] = CStringGetTextDatum(one->gid);
+			values[COLUMN_PREPARED] = TimestampTzGetDatum(one->since);
+			values[COLUMN_DATABASE] = ObjectIdGetDatum(place.database);
+			tuplestore_putvalues(set->setResult, set->setDesc, values, nulls);
+		}
+	}
+}
+
 /* paxos.prepared_xact() */
 Datum
 paxos_prepared_xact(PG_FUNCTION_ARGS)
@@ -140,6 +167,7 @@ paxos_prepared_xact(PG_FUNCTION_ARGS)
 											});
 	}
 	add_replicated(set);
+	add_of_further_databases(set);
 	return (Datum) 0;
 }
 

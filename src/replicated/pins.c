@@ -51,6 +51,7 @@ pg_atomic_uint32 *paxos_pinned_sets = &none;
 static Shared *shared = NULL;
 static px_pins *pins = NULL; /* behind it */
 static LWLock *lock = NULL;
+static const Shared *shared_of[PAXOS_MAX_ALL_CLUSTERS];
 
 Size
 paxos_pins_shmem_size(void)
@@ -73,6 +74,7 @@ paxos_pins_shmem_init(void)
 	pins = (px_pins *) ((char *) shared + MAXALIGN(sizeof(Shared)));
 	lock = paxos_lock_of(paxos_cluster, PAXOS_LWLOCK_PINS);
 	paxos_pinned_sets = &shared->n_sets;
+	shared_of[paxos_cluster] = shared;
 	if (found)
 		return;
 	pg_atomic_init_u32(&shared->n_sets, 0);
@@ -371,6 +373,24 @@ paxos_pins_find(px_slot slot, PaxosPinned *found)
 		*found = shared->at[place];
 	LWLockRelease(lock);
 	return place >= 0;
+}
+
+List *
+paxos_pins_in(int cluster)
+{
+	const Shared *its = shared_of[cluster];
+	const px_pins *its_pins = (const px_pins *) ((const char *) its + MAXALIGN(sizeof(Shared)));
+	List *all = NIL;
+
+	LWLockAcquire(paxos_lock_of(cluster, PAXOS_LWLOCK_PINS), LW_SHARED);
+	for (int place = 0; place < PX_PINS_SETS; place++)
+	{
+		if (px_pins_slot(its_pins, place) != 0)
+			all = lappend(all,
+						  memcpy(palloc_object(PaxosPinned), &its->at[place], sizeof(PaxosPinned)));
+	}
+	LWLockRelease(paxos_lock_of(cluster, PAXOS_LWLOCK_PINS));
+	return all;
 }
 
 int

@@ -93,4 +93,7 @@ extern void paxos_pins_note_members_checked(void);
 extern Size paxos_pins_shmem_size(void);
 extern void paxos_pins_shmem_init(void);
 
+/* Copies of the PaxosPinned of any cluster of this server. */
+extern List *paxos_pins_in(int cluster);
+
 #endif /* PAXOS_REPLICATED_PINS_H */

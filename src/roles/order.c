@@ -40,8 +40,10 @@
 #include "base/own_scan.h"
 #include "base/places.h"
 #include "base/require.h"
+#include "base/settings.h"
 #include "base/shmem.h"
 #include "keyed/submit.h"
+#include "replicated/pins.h"
 #include "replicated/server.h"
 #include "roles/catalog_write.h"
 #include "roles/change.h"
@@ -147,6 +149,15 @@ submit(PaxosServerOp op)
 
 	paxos_require_member();
 	slot = paxos_submit_command(&command, &result);
+	if (paxos_pins_blocker(&result) != 0)
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_OBJECT_IN_USE),
+			 errmsg(
+				 "cannot change the role while a prepared transaction of database \"%s\" may depend on it",
+				 paxos_database),
+			 errdetail_internal("%s", result.detail),
+			 errhint("Retry when that transaction is finished.")));
 	if (result.failed)
 		paxos_result_raise(&result);
 	return slot;
@@ -243,6 +254,19 @@ paxos_order_before_attempt(void)
 		(void) submit(order);
 		fenced_set = digest_of(&listing);
 	}
+}
+
+/* Its fences would stop the DDL of all databases until it is finished. */
+void
+paxos_order_before_prepare(void)
+{
+	if (needs_order())
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg(
+				 "cannot PREPARE a transaction that has dropped, renamed or revoked a role of a replicated server"),
+			 errhint("Change the role in a transaction of its own.")));
 }
 
 void

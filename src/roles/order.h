@@ -14,6 +14,7 @@ extern void paxos_roles_catch_up_root(bool and_further);
 /* For each attempt to commit a write set (replicated/set_feature.h), and when its transaction is over. */
 extern void paxos_order_before_attempt(void);
 extern void paxos_order_check(void);
+extern void paxos_order_before_prepare(void);
 extern void paxos_order_after_locks(void);
 
 /* For the steward, after paxos_role_drop_later(). */
