@@ -25,6 +25,7 @@
 
 #include "acceptor/caller.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/own_objects.h"
 #include "base/settings.h"
 #include "base/shmem.h"
