@@ -12,7 +12,7 @@
 
 /* Replicated constants: another value is another protocol. */
 #define PX_PINS_SETS 1024
-#define PX_PINS_KEYS (256 * 1024)
+#define PX_PINS_KEYS (96 * 1024)
 #define PX_PINS_SET_KEYS 4096 /* a set with more pins its tables instead */
 
 /* One block of memory without pointers, given by the caller. */

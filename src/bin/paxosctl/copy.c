@@ -70,10 +70,14 @@ copy_is_isolated(void)
 	return starts_with(read_file("postgresql.conf"), HEADING);
 }
 
-/* A member notes in its mark when its sentinel was created (acceptor/identity.c).  A copy of that file is younger. */
+/*
+ * A member notes in its mark when its sentinel was created (acceptor/identity.c).  A copy of that file is younger.
+ * Without statx() it notes nothing.
+ */
 void
 check_is_no_member(const char *directory)
 {
+#ifdef STATX_BTIME
 	glob_t marks = {0};
 
 	(void) glob(MARK "*", 0, NULL, &marks);
@@ -93,6 +97,7 @@ check_is_no_member(const char *directory)
 				"\"%s\" has the original files of a member", directory);
 	}
 	globfree(&marks);
+#endif
 }
 
 /* pgBackRest refuses to restore a tablespace into the data directory, so one place beside it is allowed, too. */
