@@ -29,6 +29,7 @@ is(everywhere(q{SELECT datdba::regrole, encoding, datconnlimit FROM pg_database 
 my @shop = (database => 'shop', user => 'app');
 $n2->sql(q{CREATE TABLE item (id serial PRIMARY KEY, name text); INSERT INTO item (name) VALUES ('a')}, @shop);
 is(everywhere('SELECT name FROM item', @shop), 'a,a,a', 'it is replicated at once');
+ok($_->run('try', 'pg_dump', '-d', $_->conninfo . ' dbname=shop user=app', '-f', "$_->{dir}/shop.sql"), 'its owner can dump it') for $n1, $n3;
 is($n1->sql(q{SELECT count(*) FROM paxos.cluster_databases WHERE name = 'shop' AND usable AND voter AND voters = 3}, user => 'other'), 3, 'and all members vote in it');
 
 $n1->fails('CREATE DATABASE shop', '42P04', qr/already exists/, 'a name that is taken');
