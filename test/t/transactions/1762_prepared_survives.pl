@@ -53,6 +53,7 @@ $n3->sql(q{SELECT pg_create_logical_replication_slot('s', 'test_decoding')});
 $n1->kill9;
 $n4->sql("COMMIT PREPARED 'small'");
 $c->await_equal;
+$n3->sql('CHECKPOINT');    # the learner does not flush its commits, and a slot reads only what is flushed
 like($n3->sql(q{SELECT data FROM pg_logical_slot_get_changes('s', NULL, NULL) WHERE data LIKE 'table public.%'}),
 	qr/^table public.t: UPDATE: .*'new'$/, 'it is decoded at its commit');
 $n2->sql("COMMIT PREPARED 'large'");
