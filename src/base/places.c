@@ -443,3 +443,9 @@ paxos_stamp_of_roles(void)
 
 	return slot != 0 ? paxos_stamp(PAXOS_ROOT, slot) : 0;
 }
+
+uint64
+paxos_stamp_for_definitions(void)
+{
+	return PaxosIsFurther(paxos_cluster) ? paxos_stamp_of_roles() : 0;
+}

@@ -71,4 +71,7 @@ extern bool paxos_stamp_covers(int cluster, uint64 stamp, uint64 slot);
 /* Of the root's log: the roles of this node are no newer.  0 if that is not known. */
 extern uint64 paxos_stamp_of_roles(void);
 
+/* The same in a further database, and 0 in any other. */
+extern uint64 paxos_stamp_for_definitions(void);
+
 #endif /* PAXOS_BASE_PLACES_H */

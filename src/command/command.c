@@ -50,7 +50,6 @@
 #include "lib/stringinfo.h"
 #include "utils/memutils.h"
 
-#include "base/clusters.h"
 #include "base/places.h"
 #include "base/version.h"
 #include "command/bytes.h"
@@ -550,13 +549,11 @@ static uint64
 stamp_for(const PaxosCommand *command)
 {
 	bool has_set = command->kind == PAXOS_COMMAND_SET || command->kind == PAXOS_COMMAND_PREPARE;
+	bool defines = command->kind == PAXOS_COMMAND_DDL ||
+				   (has_set && PaxosSetDefines(&command->u.set)) ||
+				   (command->kind == PAXOS_COMMAND_FINISH && command->u.finish.has_ddl);
 
-	return PaxosIsFurther(paxos_cluster) &&
-				   (command->kind == PAXOS_COMMAND_DDL ||
-					(has_set && PaxosSetDefines(&command->u.set)) ||
-					(command->kind == PAXOS_COMMAND_FINISH && command->u.finish.has_ddl))
-			   ? paxos_stamp_of_roles()
-			   : 0;
+	return command->after == 0 && defines ? paxos_stamp_for_definitions() : command->after;
 }
 
 char *
@@ -772,11 +769,15 @@ get_missed(PaxosReader *r, PaxosMissedOp *op)
 static void
 get_server(PaxosReader *r, PaxosServerOp *op)
 {
+	uint64 is_template;
+
 	op->step = (PaxosServerStep) paxos_get_uint(r, 1);
 	op->number = (int64) paxos_get_uint(r, 8);
 	op->name = paxos_get_string_required(r);
 	op->options = paxos_get_string_required(r);
-	op->is_template = paxos_get_uint(r, 1) != 0;
+	is_template = paxos_get_uint(r, 1);
+	op->is_template = is_template != 0;
+	r->bad |= is_template > 1;
 	op->connection_limit = (int32) paxos_get_uint(r, 4);
 	op->room = (int) paxos_get_uint(r, 1);
 	op->n_awaited = paxos_get_count(r, 1, 8 + 8);
@@ -1247,7 +1248,11 @@ paxos_command_decode(const char *bytes, Size len, PaxosCommand *command)
 			return false;
 	}
 	if ((flags & HEADER_AFTER) != 0)
+	{
 		command->after = paxos_get_uint(&r, 8);
+		if (command->after == 0)
+			return false;
+	}
 
 	switch (kind)
 	{

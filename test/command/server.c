@@ -12,6 +12,7 @@
 
 #include "base/compat.h"
 #include "base/settings.h"
+#include "base/places.h"
 #include "base/version.h"
 #include "server.h"
 
@@ -25,6 +26,12 @@ int
 paxos_version_in_use(void)
 {
 	return format_in_use;
+}
+
+uint64
+paxos_stamp_for_definitions(void)
+{
+	return 0;
 }
 
 struct RaisedError raised;

@@ -460,6 +460,35 @@ test_commands(void)
 	if (format_in_use >= PAXOS_VERSION_1_4)
 		torment(bytes, len, command_is_canonical, "missed DDL");
 
+	if (format_in_use >= PAXOS_VERSION_1_4)
+	{
+		c = (PaxosCommand){.kind = PAXOS_COMMAND_SERVER};
+		c.u.server =
+			(PaxosServerOp){PAXOS_SERVER_ORDER, 5, "shop", "", true, -1, 8, 1, (uint64[]){6, 7}};
+		bytes = paxos_command_encode(&c, &len);
+		ok(paxos_command_decode(bytes, len, &back) && back.u.server.connection_limit == -1 &&
+			   strcmp(back.u.server.name, "shop") == 0 && back.u.server.awaited[1] == 7,
+		   "a step of the server is decoded to what it was");
+		torment(bytes, len, command_is_canonical, "step of the server");
+
+		c = set_command();
+		c.kind = PAXOS_COMMAND_PREPARE;
+		c.u.prepare.as = &(PaxosPreparation){"gid", "ada", 3, 4, 1, (int64[]){9}};
+		bytes = paxos_command_encode(&c, &len);
+		ok(paxos_command_decode(bytes, len, &back) && back.u.prepare.set.n_rows == 3 &&
+			   strcmp(back.u.prepare.as->gid, "gid") == 0 && back.u.prepare.as->tables[0] == 9,
+		   "so is PREPARE");
+		torment(bytes, len, command_is_canonical, "PREPARE");
+
+		c = (PaxosCommand){
+			.kind = PAXOS_COMMAND_FINISH, .after = 12, .u.finish = {"gid", 11, true}};
+		bytes = paxos_command_encode(&c, &len);
+		ok(paxos_command_decode(bytes, len, &back) && back.after == 12 &&
+			   back.u.finish.prepared_at == 11 && back.u.finish.commits && !back.u.finish.has_ddl,
+		   "and FINISH, with a stamp");
+		torment(bytes, len, command_is_canonical, "FINISH");
+	}
+
 	c = set_command();
 	bytes = paxos_command_encode(&c, &len);
 	ok(paxos_command_decode(bytes, len, &back) && back.kind == PAXOS_COMMAND_SET &&

@@ -101,7 +101,7 @@ BEGIN
         UNION
         SELECT 'TABLE '::text || c.oid::regclass::text, CASE a.grantee WHEN 0::oid THEN 'PUBLIC' ELSE a.grantee::regrole::text END
         FROM pg_catalog.pg_class c, pg_catalog.aclexplode(c.relacl) a
-        WHERE a.grantee <> c.relowner AND a.privilege_type <> 'SELECT'::text AND c.oid = ANY (ARRAY['paxos.server_database',
+        WHERE a.grantee <> c.relowner AND c.oid = ANY (ARRAY['paxos.server_database',
             'paxos.dropped_database', 'paxos.role_order', 'paxos.dropped_role', 'paxos.further_database']::regclass[]::oid[])
     LOOP
         EXECUTE 'REVOKE ALL ON '::text || object || ' FROM '::text || grantee;

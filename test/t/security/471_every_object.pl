@@ -18,6 +18,7 @@ decide closed => qw(
   paxos_alter_member paxos_create_cluster paxos_demote_member paxos_fail_command paxos_leave_cluster
   paxos_promote_member paxos_rebuild_text paxos_recover_from_majority_loss paxos_rejoin
   paxos_conversion_obstacles paxos_detach_database paxos_replicate_database paxos_replicate_new_objects paxos_replicate_not_null paxos_unreplicate_database
+  paxos_add_database paxos_replicate_server
   paxos_resync paxos_table_definition paxos_transfer_leadership paxos_truncate_log paxos_trust_node paxos_verify paxos_amcheck
   backstop backstop_install capture log_entries policies_of table_handler table_place table_rest table_statement);
 
@@ -28,7 +29,7 @@ decide peers => qw(
   configure create_extension deliver_messages describe_roles fetch form_begin form_contents form_identity form_lock form_probe form_reach
   form_record form_unlock forward forward_batches greet hand_over introduce is_instance join_record pre_vote
   prepare readmit sequence_next snapshot_objects snapshot_open snapshot_parts snapshot_read transfer try_statement verified
-  check_setting fetch_settings shared_settings
+  check_setting fetch_settings shared_settings admit await_database check_drop database_room
   await_lockers build_index check_storage verify_prepare verify_read);
 
 # Anybody may call these, but with these arguments they need a privilege on something else.
@@ -69,6 +70,7 @@ decide guarded => keys %guarded;
 my %open = (
 	(map { $_ => '' } qw(
 	  paxos_barrier paxos_database_is_replicated paxos_health paxos_session_token paxos_snapshot_position find_unportable_definitions prepared_xact
+	  database_reports members_database_reports
 	  activity_reports conversion_status lock_wait_status member_reports member_status more_node_stats node_alarms node_latencies node_stats node_status parallel_apply_status row_lock_manager session_waits snapshot_status)),
 	paxos_holds => ':token',
 	paxos_is_blocked => '1',
@@ -99,10 +101,11 @@ decide unusable => 'paxos_position';
 decide hidden => qw(
   acceptor becoming change configuration former_member journal_file keeper kv kv_version kv_versions lock locks log log_entry logical_progress member_memory node
   notification ordered_sequence prepared recorded replicated replicated_database replicated_subscription replicated_subscription_state request sequence_range
+  dropped_database dropped_role further_database role_order
   session sessions set_part setting subscription verification window zone_files);
 decide readable => qw(
   activity alarms changes_kept cluster conversion_progress large_object latencies lock_waits members object objects parallel_apply replicated_role snapshot_progress stat_activity stats status tables
-  unportable_definitions);
+  cluster_databases databases server_database unportable_definitions);
 decide empty => qw(subscriptions);
 
 # These views run with the privileges of their caller, so those on their tables decide.
@@ -260,7 +263,7 @@ END $$
 END
 
 is($n->sql("SELECT string_agg(proname, ' ' ORDER BY proname) FROM pg_proc o $members WHERE prosecdef"),
-	'check_setting claim_any_invitation claim_invitation close_invitation fetch_settings form_contents redeem_invitation role_definitions shared_settings snapshot_objects snapshot_open snapshot_parts snapshot_read',
+	'check_drop check_setting claim_any_invitation claim_invitation close_invitation fetch_settings form_contents redeem_invitation role_definitions shared_settings snapshot_objects snapshot_open snapshot_parts snapshot_read',
 	'no other function is SECURITY DEFINER');
 is($n->sql("SELECT string_agg(proname, ' ' ORDER BY proname) FROM (SELECT proname FROM pg_proc o $members GROUP BY 1 HAVING count(*) > 1) f"),
 	'emit_message paxos_alter_member paxos_cancel_backend paxos_demote_member paxos_promote_member paxos_remove_member paxos_terminate_backend paxos_transfer_leadership', 'no other overload has inherited a decision');
