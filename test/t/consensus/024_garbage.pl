@@ -133,7 +133,7 @@ my %known = (
 	lastval => { good => [], fails => '55000' },
 	member_kind => { good => [ $node ], any => [qw(node_id)], fails => '00000' },
 	function_depends_on => { good => [ "'lower(text)'" ], any => [qw(function)] },
-	map { $_ => { good => [] } } qw(activity_reports conversion_status database_reports members_database_reports lock_wait_status member_conninfos parallel_apply_status role_definitions row_lock_manager),
+	map { $_ => { good => [] } } qw(activity_reports conversion_status database_reports prepared_xact members_database_reports lock_wait_status member_conninfos parallel_apply_status role_definitions row_lock_manager),
 	  qw(find_unportable_definitions member_reports member_status more_node_stats node_alarms node_latencies node_stats node_status session_waits snapshot_status));
 
 # name, kind, strict, then each input argument as name:type (not those a procedure answers with)
