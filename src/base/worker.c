@@ -57,8 +57,15 @@ name_database(void *arg)
 void
 paxos_worker_describe(BackgroundWorker *worker, int cluster, int which, const char *database)
 {
-	static const char *const kinds[] = {"learner", "proposer", "keeper",
-										"notifier", [PAXOS_STEWARD] = "steward"};
+	static const struct
+	{
+		const char *type;
+		const char *function;
+	} kinds[] = {{"paxos learner", "paxos_learner_main"},
+				 {"paxos proposer", "paxos_proposer_main"},
+				 {"paxos keeper", "paxos_keeper_main"},
+				 {"paxos notifier", "paxos_notifier_main"},
+				 [PAXOS_STEWARD] = {"paxos steward", "paxos_steward_main"}};
 
 	*worker = (BackgroundWorker){.bgw_flags =
 									 BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,
@@ -66,9 +73,9 @@ paxos_worker_describe(BackgroundWorker *worker, int cluster, int which, const ch
 								 .bgw_restart_time = 1,
 								 .bgw_library_name = PAXOS_EXTENSION,
 								 .bgw_main_arg = Int32GetDatum(cluster)};
-	snprintf(worker->bgw_function_name, BGW_MAXLEN, "paxos_%s_main", kinds[which]);
-	snprintf(worker->bgw_type, BGW_MAXLEN, "paxos %s", kinds[which]);
-	snprintf(worker->bgw_name, BGW_MAXLEN, "paxos %s%s%s", kinds[which],
+	strlcpy(worker->bgw_function_name, kinds[which].function, BGW_MAXLEN);
+	strlcpy(worker->bgw_type, kinds[which].type, BGW_MAXLEN);
+	snprintf(worker->bgw_name, BGW_MAXLEN, "%s%s%s", kinds[which].type,
 			 database != NULL ? " of " : "", database != NULL ? database : "");
 }
 

@@ -87,7 +87,8 @@ paxos_is_prepared_locally(const char *gid)
 bool
 paxos_prepared_possible(void)
 {
-	if (!paxos_extension_here() || !OidIsValid(paxos_internal_relid(PAXOS_PREPARED_TABLE)))
+	if (paxos_shared == NULL || !paxos_extension_here() ||
+		!OidIsValid(paxos_internal_relid(PAXOS_PREPARED_TABLE)))
 		return false;
 	return paxos_member_here() || paxos_membership_here() > PAXOS_FORMING;
 }
