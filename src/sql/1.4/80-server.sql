@@ -88,30 +88,6 @@ END
 $$;
 COMMENT ON FUNCTION paxos.check_drop IS 'an error if DROP DATABASE would fail on this server';
 
--- Default privileges must not open them.
-DO $$
-DECLARE
-    object text;
-    grantee text;
-BEGIN
-    FOR object, grantee IN
-        SELECT 'FUNCTION '::text || p.oid::regprocedure::text, CASE a.grantee WHEN 0::oid THEN 'PUBLIC' ELSE a.grantee::regrole::text END
-        FROM pg_catalog.pg_proc p, pg_catalog.aclexplode(coalesce(p.proacl, pg_catalog.acldefault('f', p.proowner))) a
-        WHERE a.grantee <> p.proowner AND p.oid = ANY (ARRAY['paxos.admit', 'paxos.database_room', 'paxos.await_database', 'paxos.check_drop']::regproc[]::oid[])
-        UNION
-        SELECT 'TABLE '::text || c.oid::regclass::text, CASE a.grantee WHEN 0::oid THEN 'PUBLIC' ELSE a.grantee::regrole::text END
-        FROM pg_catalog.pg_class c, pg_catalog.aclexplode(c.relacl) a
-        WHERE a.grantee <> c.relowner AND c.oid = ANY (ARRAY['paxos.server_database',
-            'paxos.dropped_database', 'paxos.role_order', 'paxos.dropped_role', 'paxos.further_database']::regclass[]::oid[])
-    LOOP
-        EXECUTE 'REVOKE ALL ON '::text || object || ' FROM '::text || grantee;
-    END LOOP;
-END
-$$;
-GRANT SELECT ON paxos.server_database TO PUBLIC;
-REVOKE ALL ON FUNCTION @extschema@.paxos_replicate_server, @extschema@.paxos_add_database FROM PUBLIC;
-GRANT EXECUTE ON FUNCTION paxos.admit, paxos.database_room, paxos.await_database, paxos.check_drop TO paxos_peer;
-
 CREATE FUNCTION paxos.database_reports(OUT name text, OUT state text, OUT membership text, OUT voter boolean, OUT leader text,
     OUT applied bigint, OUT members int, OUT voters int, OUT usable boolean, OUT alarms int, OUT problem text) RETURNS SETOF record
 LANGUAGE C VOLATILE ROWS 10 AS 'MODULE_PATHNAME', 'paxos_database_reports';
@@ -126,7 +102,6 @@ CREATE VIEW paxos.cluster_databases AS
     SELECT r.member, d.*
     FROM paxos.members_database_reports() r, pg_catalog.json_to_recordset(r.reports) d(name text, state text, membership text,
         voter boolean, leader text, applied bigint, members int, voters int, usable boolean, alarms int, problem text);
-GRANT SELECT ON paxos.databases, paxos.cluster_databases TO PUBLIC;
 COMMENT ON VIEW paxos.databases IS 'in the root of a replicated server, its databases as this node sees them';
 COMMENT ON VIEW paxos.cluster_databases IS 'paxos.databases of all members';
 COMMENT ON COLUMN paxos.cluster_databases.member IS 'the name of the member that has answered';
@@ -154,3 +129,28 @@ BEGIN
     END LOOP;
 END
 $$;
+
+-- Default privileges must not open them.
+DO $$
+DECLARE
+    object text;
+    grantee text;
+BEGIN
+    FOR object, grantee IN
+        SELECT 'FUNCTION '::text || p.oid::regprocedure::text, CASE a.grantee WHEN 0::oid THEN 'PUBLIC' ELSE a.grantee::regrole::text END
+        FROM pg_catalog.pg_proc p, pg_catalog.aclexplode(coalesce(p.proacl, pg_catalog.acldefault('f', p.proowner))) a
+        WHERE a.grantee <> p.proowner AND p.oid = ANY (ARRAY['paxos.admit', 'paxos.database_room', 'paxos.await_database', 'paxos.check_drop',
+            '@extschema@.paxos_replicate_server', '@extschema@.paxos_add_database']::regproc[]::oid[])
+        UNION
+        SELECT 'TABLE '::text || c.oid::regclass::text, CASE a.grantee WHEN 0::oid THEN 'PUBLIC' ELSE a.grantee::regrole::text END
+        FROM pg_catalog.pg_class c, pg_catalog.aclexplode(c.relacl) a
+        WHERE a.grantee <> c.relowner AND c.oid = ANY (ARRAY['paxos.server_database',
+            'paxos.dropped_database', 'paxos.role_order', 'paxos.dropped_role', 'paxos.further_database', 'paxos.databases',
+            'paxos.cluster_databases']::regclass[]::oid[])
+    LOOP
+        EXECUTE 'REVOKE ALL ON '::text || object || ' FROM '::text || grantee;
+    END LOOP;
+END
+$$;
+GRANT SELECT ON paxos.server_database, paxos.databases, paxos.cluster_databases TO PUBLIC;
+GRANT EXECUTE ON FUNCTION paxos.admit, paxos.database_room, paxos.await_database, paxos.check_drop TO paxos_peer;
