@@ -61,7 +61,7 @@ execute_server(const PaxosCommandCall *call, PaxosCommandResult *result)
 	uint64 definitions = px_key_definitions();
 	px_slot blocker = step == PAXOS_SERVER_FENCE ? paxos_pins_stop_keyed(&definitions, 1) : 0;
 
-	/* A prepared transaction cannot be tried again, so the roles that it may name must stay. */
+	/* A prepared transaction cannot be tried again, so a change of the roles that it may name waits for it. */
 	if (blocker != 0)
 	{
 		paxos_pins_result(blocker, result);

@@ -40,10 +40,8 @@
 #include "base/own_scan.h"
 #include "base/places.h"
 #include "base/require.h"
-#include "base/settings.h"
 #include "base/shmem.h"
 #include "keyed/submit.h"
-#include "replicated/pins.h"
 #include "replicated/server.h"
 #include "roles/catalog_write.h"
 #include "roles/change.h"
@@ -149,15 +147,6 @@ submit(PaxosServerOp op)
 
 	paxos_require_member();
 	slot = paxos_submit_command(&command, &result);
-	if (paxos_pins_blocker(&result) != 0)
-		ereport(
-			ERROR,
-			(errcode(ERRCODE_OBJECT_IN_USE),
-			 errmsg(
-				 "cannot change the role while a prepared transaction of database \"%s\" may depend on it",
-				 paxos_database),
-			 errdetail_internal("%s", result.detail),
-			 errhint("Retry when that transaction is finished.")));
 	if (result.failed)
 		paxos_result_raise(&result);
 	return slot;

@@ -198,9 +198,6 @@ prepare(const void *argument)
 		(void) query(psprintf("CREATE SCHEMA IF NOT EXISTS %s", schema));
 		(void) query(psprintf("CREATE EXTENSION paxos_ext SCHEMA %s", schema));
 		(void) query(psprintf("GRANT USAGE ON SCHEMA %s TO PUBLIC", schema));
-
-		/* It is part of a dump, which the owner of a database must be able to take and restore. */
-		(void) query("GRANT SELECT, INSERT, UPDATE, DELETE ON paxos.kv TO pg_database_owner");
 	}
 	paxos_own_table_clear("further_database");
 	rel = table_open(paxos_internal_relid("further_database"), RowExclusiveLock);
@@ -259,6 +256,10 @@ found(const void *argument)
 		psprintf("SELECT %s.paxos_create_cluster(ARRAY[$1], ARRAY[$2])", schema), 2, params);
 	paxos_errand_commit();
 	await_start(true);
+
+	/* It is part of a dump, which the owner of a database must be able to take and restore. */
+	(void) query("GRANT SELECT, INSERT, UPDATE, DELETE ON paxos.kv TO pg_database_owner");
+	paxos_errand_commit();
 
 	/* As in a superuser's session, which is what the conversion is made for. */
 	paxos_refuses_user_code = false;

@@ -34,6 +34,7 @@ CREATE VIEW paxos.stat_activity AS
         backend_start timestamptz, xact_start timestamptz, query_start timestamptz, state_change timestamptz,
         wait_event_type text, wait_event text, state text, backend_xid xid, backend_xmin xid, query_id bigint, query text,
         backend_type text, waits_for text);
+REVOKE ALL ON paxos.stat_activity FROM PUBLIC;
 GRANT SELECT ON paxos.stat_activity TO PUBLIC;
 COMMENT ON VIEW paxos.stat_activity IS 'pg_stat_activity of all nodes';
 COMMENT ON COLUMN paxos.stat_activity.node IS 'id of the node of the process';
