@@ -175,17 +175,17 @@ takes_away(const List *changes)
 
 		if (c->kind == PAXOS_ROLE_DEFINE && c->value[0] == 'f')
 			created = lappend(created, makeString(pstrdup(c->role)));
-		else if (c->role == NULL || list_member(created, makeString(pstrdup(c->role))))
+		if (c->role == NULL || list_member(created, makeString(pstrdup(c->role))))
 			continue;
-		else if (c->kind == PAXOS_ROLE_DROP || c->kind == PAXOS_ROLE_RENAME ||
-				 (c->kind == PAXOS_ROLE_ATTRIBUTE && c->value != NULL && c->value[0] == 'f' &&
-				  (strcmp(c->name, "superuser") == 0 || strcmp(c->name, "inherit") == 0 ||
-				   strcmp(c->name, "bypassrls") == 0)))
+		if (c->kind == PAXOS_ROLE_DROP || c->kind == PAXOS_ROLE_RENAME ||
+			(c->kind == PAXOS_ROLE_ATTRIBUTE && c->value != NULL && c->value[0] == 'f' &&
+			 (strcmp(c->name, "superuser") == 0 || strcmp(c->name, "inherit") == 0 ||
+			  strcmp(c->name, "bypassrls") == 0)))
 			return true;
-		else if (c->kind == PAXOS_ROLE_REVOKE &&
-				 (next == NULL || next->kind != PAXOS_ROLE_GRANT ||
-				  strcmp(next->role, c->role) != 0 || strcmp(next->name, c->name) != 0 ||
-				  strspn(next->value, "a") + 2 > strspn(next->value, "ais")))
+		if (c->kind == PAXOS_ROLE_REVOKE &&
+			(next == NULL || next->kind != PAXOS_ROLE_GRANT || strcmp(next->role, c->role) != 0 ||
+			 strcmp(next->name, c->name) != 0 ||
+			 strspn(next->value, "a") + 2 > strspn(next->value, "ais")))
 			return true; /* unless a GRANT with INHERIT and SET replaces it */
 	}
 	return false;
