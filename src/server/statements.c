@@ -403,9 +403,15 @@ is_whole(PaxosRootView *root)
 	if (paxos_n_places == 0 && !paxos_server_is_whole())
 		return false;
 	while ((membership = paxos_standing_in(PAXOS_ROOT).membership) == PAXOS_NO_DATABASE &&
-		   database_named(paxos_cluster_database(PAXOS_ROOT)) != NULL && max_worker_processes > 0 &&
-		   paxos_now_us() < deadline)
+		   database_named(paxos_cluster_database(PAXOS_ROOT)) != NULL && max_worker_processes > 0)
+	{
+		if (paxos_now_us() > deadline)
+			ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
+							errmsg("the workers of database \"%s\" have not started",
+								   paxos_cluster_database(PAXOS_ROOT)),
+							errhint("Check the server log, and max_worker_processes.")));
 		sleep_briefly();
+	}
 	if (membership < PAXOS_JOINING ||
 		(membership != PAXOS_JOINING && membership != PAXOS_MEMBER && !paxos_server_is_whole()))
 		return false;
