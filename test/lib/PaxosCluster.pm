@@ -355,7 +355,7 @@ add_newcomer(name, cut => slots [, roles => [..]]): when more than so many slots
 the logs as far as it goes, so that a snapshot is all that a newcomer can begin with; starts
 one more server, with these roles, makes it a member, and returns it when all are equal.
 
-cut_logs(slot, nodes): cuts their logs, beyond that slot on each.
+cut_logs(slot, nodes): cuts their logs beyond that slot, and up to the last five slots that are applied.
 
 misses_the_log(node, code): stops a node, does what it is to miss, and cuts the others' logs
 beyond what it has applied; starts it, and returns when it has loaded a snapshot.
@@ -380,6 +380,13 @@ sub add_newcomer
 sub cut_logs
 {
 	my ($self, $slot, @nodes) = @_;
+
+	# Only durable slots are cut, and a node may have applied more than the caller saw before it stopped that node.
+	for my $n (@nodes)
+	{
+		my $applied = $n->sql('SELECT applied FROM paxos.status');
+		$slot = $applied - 6 if $slot < $applied - 6;
+	}
 	for my $n (@nodes)
 	{
 		poll('the log is cut', sub {
