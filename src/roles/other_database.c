@@ -572,8 +572,8 @@ create_database(PaxosUtility *u)
 }
 
 /* Outside of a replicated database, "tables" is also the default. */
-static bool
-is_meant_for_this_node(void)
+bool
+paxos_is_meant_for_this_node(void)
 {
 	GucSource source = paxos_setting_record("paxos.ddl")->source;
 
@@ -586,7 +586,7 @@ concerns_server(Node *stmt)
 {
 	return (IsA(stmt, CreatedbStmt) || paxos_is_role_statement(stmt, InvalidOid)) &&
 		   paxos_shared != NULL && IsUnderPostmaster && !IsBinaryUpgrade && !creating_extension &&
-		   !XactReadOnly && !paxos_applying && !paxos_trying && !is_meant_for_this_node();
+		   !XactReadOnly && !paxos_applying && !paxos_trying && !paxos_is_meant_for_this_node();
 }
 
 /* A new node becomes a member before its snapshot is loaded. */
@@ -670,17 +670,18 @@ home_of(Node *stmt)
 static void
 owned_statement_of_server(PaxosUtility *u)
 {
+	const int n = PaxosAllClusters();
 	HeapTuple before[PAXOS_MAX_ALL_CLUSTERS];
 	Database d[PAXOS_MAX_ALL_CLUSTERS];
 
-	for (int i = 0; i < PaxosAllClusters(); i++)
+	for (int i = 0; i < n; i++)
 	{
 		d[i] = (Database){i, get_database_oid(paxos_cluster_database(i), true)};
 		before[i] = d[i].oid != MyDatabaseId ? row_of(&d[i]) : NULL;
 	}
 	paxos_utility_pass(u);
 	CommandCounterIncrement();
-	for (int i = 0; i < PaxosAllClusters(); i++)
+	for (int i = 0; i < n; i++)
 	{
 		HeapTuple after = before[i] != NULL ? row_of(&d[i]) : NULL;
 

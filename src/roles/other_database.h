@@ -10,6 +10,9 @@
 extern PaxosUtilityHandler paxos_other_database_utility;
 extern PaxosAccessHandler paxos_other_database_access;
 
+/* Whether paxos.ddl = tables was set on purpose, which keeps a statement about the server local. */
+extern bool paxos_is_meant_for_this_node(void);
+
 /* At XACT_EVENT_PRE_COMMIT and PRE_PREPARE.  It can replace the transaction with a new one. */
 extern void paxos_other_database_before_commit(bool prepares);
 

@@ -33,7 +33,6 @@
 #include "storage/procarray.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
-#include "utils/guc_tables.h"
 #include "utils/inval.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
@@ -53,6 +52,7 @@
 #include "ddl/origin/members.h"
 #include "keyed/submit.h"
 #include "replicated/database.h"
+#include "roles/other_database.h"
 #include "server/root.h"
 #include "server/standing.h"
 #include "server/statements.h"
@@ -383,16 +383,6 @@ create_database(PaxosUtility *u, const PaxosRootView *root)
 
 /* ---- statements ---- */
 
-/* Outside of a replicated database, "tables" is also the default. */
-static bool
-is_meant_for_this_node(void)
-{
-	GucSource source = paxos_setting_record("paxos.ddl")->source;
-
-	return paxos_ddl_scope == PAXOS_DDL_TABLES && source > PGC_S_DYNAMIC_DEFAULT &&
-		   source != PGC_S_DATABASE;
-}
-
 /* A node that has room for databases may not have heard of paxos_replicate_server() yet, or may be starting. */
 static bool
 is_whole(PaxosRootView *root)
@@ -432,7 +422,7 @@ drop_database(PaxosUtility *u, int64 number)
 		paxos_utility_next(u); /* for its error */
 		return;
 	}
-	if (is_meant_for_this_node())
+	if (paxos_is_meant_for_this_node())
 		refuse("DROP DATABASE on one node", "RESET paxos.ddl to drop it on all nodes.");
 	paxos_root_drop(number, force);
 }
@@ -498,7 +488,8 @@ may_concern_server(const Node *stmt, const char *name)
 		!IsTransactionState())
 		return false;
 	if (IsA(stmt, CreatedbStmt))
-		return paxos_cluster_named(name) < 0 && may_create_databases() && !is_meant_for_this_node();
+		return paxos_cluster_named(name) < 0 && may_create_databases() &&
+			   !paxos_is_meant_for_this_node();
 	return database_named(name) == NULL || PaxosIsFurther(paxos_cluster_find(name));
 }
 
