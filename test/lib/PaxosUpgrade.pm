@@ -4,7 +4,7 @@
 =head1 NAME
 
 PaxosUpgrade - upgrades a replicated database of an earlier release to this build, and tests that its rows, sequences, roles,
-leases, locks and change feed stay.  Both functions take the programs of that release, and its protocol version.
+leases, locks, change feed, extensions, large objects and subscriptions stay.  Both functions take the programs of that release, and its protocol version.
 
 =cut
 
@@ -67,6 +67,20 @@ INSERT INTO worker VALUES (:lease);
 SELECT paxos_lock('job', session => :lease);
 SQL
 
+# Version 1.3 is the first to replicate these.  Each call of tpcb() then also appends a byte to a large object.
+my $STORED_SINCE_1_3 = <<'SQL';
+CREATE EXTENSION citext;
+CREATE TABLE customer (name citext PRIMARY KEY, photo oid);
+INSERT INTO customer VALUES ('Ada', lo_from_bytea(0, repeat('photo', 3000)::bytea));
+SELECT lo_create(77000);
+CREATE FUNCTION tally() RETURNS trigger LANGUAGE plpgsql AS $$
+BEGIN
+	PERFORM lo_put(77000, length(lo_get(77000)), 'x');
+	RETURN NULL;
+END$$;
+CREATE TRIGGER tally AFTER INSERT ON load_rows FOR EACH ROW EXECUTE FUNCTION tally();
+SQL
+
 # What the writers leave alone.
 my $CONTENTS = <<'SQL';
 SELECT xmin, * FROM shop.invoice ORDER BY id;
@@ -80,10 +94,46 @@ SET ROLE clerk;
 TABLE shop.invoice;
 SQL
 
+sub store
+{
+	my ($c, $protocol) = @_;
+	$c->node(1)->sql($STORED);
+	$c->{contents} = $CONTENTS;
+	if ($protocol >= 5)
+	{
+		$c->node(1)->sql($STORED_SINCE_1_3);
+		$c->{contents} = "SELECT name, md5(lo_get(photo)) FROM customer WHERE name = 'ADA';\n$CONTENTS";
+		$c->{tallies} = 1;
+	}
+	return $c->node(1)->sql($c->{contents});
+}
+
+# Returns a function that stops the publisher's writer, and tests that all nodes have its rows.
+sub subscribe
+{
+	my ($c, $n) = @_;
+	my $publisher = PaxosCluster->new(nodes => 1, extension => 0, conf => "wal_level = logical\nshared_preload_libraries = ''");
+	my $p = $publisher->node(1);
+	$_->sql('CREATE TABLE reading (n int)') for $p, $n;
+	$p->sql('CREATE PUBLICATION p FOR TABLE reading');
+	$n->sql('CREATE SUBSCRIPTION s CONNECTION $$' . $p->conninfo . '$$ PUBLICATION p');
+	$n->poll_sql('SELECT srsubstate FROM pg_subscription_rel', 'r');
+	my $load = $publisher->start_load(statement => 'INSERT INTO reading SELECT $1::int + $2::int FROM pg_sleep(0.05) RETURNING true');
+	return sub {
+		$n->poll_sql('SELECT protocol_version FROM paxos.status', $PaxosCluster::PROTOCOL);
+		$n->sql('SELECT paxos_replicate_database()');
+		$publisher->finish_load($load);
+		$p->sql('INSERT INTO reading VALUES (-1)');
+		$n->poll_sql('SELECT min(n) FROM reading', -1);
+		my $rows = 'SELECT count(*), sum(n) FROM reading';
+		is($c->same_everywhere($rows, 'the subscribed table is equal'), $p->sql($rows), '... and has each row once');
+	};
+}
+
 sub old_cluster
 {
 	my ($bindir, $protocol) = @_;
-	my $c = PaxosCluster->new(nodes => 3, builds => [ ($bindir) x 3 ]);
+	my $c = PaxosCluster->new(nodes => 3, builds => [ ($bindir) x 3 ], conf => 'wal_retrieve_retry_interval = 200ms');
 	$_->poll_sql('SELECT protocol_version, protocol_speaks FROM paxos.status', "$protocol|$protocol") for $c->nodes;
 	$c->node(1)->sql('SELECT paxos_replicate_database()');
 	$c->await_equal;
@@ -143,7 +193,7 @@ sub check_upgraded
 	my $n = $c->node(1);
 	$_->poll_sql('SELECT protocol_version FROM paxos.status', $PaxosCluster::PROTOCOL) for $c->nodes;
 	is($n->sql('SELECT DISTINCT extension_version FROM paxos.cluster'), $PaxosCluster::EXTENSION, "$name: all nodes have the new script");
-	is($c->same_everywhere($CONTENTS, "$name: the nodes are equal"), $contents, '... and have what the release has stored');
+	is($c->same_everywhere($c->{contents}, "$name: the nodes are equal"), $contents, '... and have what the release has stored');
 
 	$c->check_inserts($records, $name);
 	is(scalar(grep { $_->[5] && $_->[5] =~ /^23505/ } @$records), 0, "$name: no number was drawn twice");
@@ -151,6 +201,8 @@ sub check_upgraded
 		'SELECT count(*) - count(DISTINCT (client, op)), sum(delta), (SELECT sum(balance) FROM account), (SELECT sum(balance) FROM teller),
 			(SELECT balance FROM branch) FROM load_rows', "$name: the balances are equal");
 	is("$twice @balances", "0 $delta $delta $delta", '... and count each transaction once');
+	is($c->same_everywhere('SELECT length(lo_get(77000))', "$name: the large object is equal"),
+		$n->sql('SELECT count(*) FROM load_rows'), '... and has a byte for each transaction') if $c->{tallies};
 
 	act_as_one($c, $name);
 	cmp_ok($n->sql('INSERT INTO shop.invoice DEFAULT VALUES RETURNING id'), '>', 3, "$name: an identity column goes on");
@@ -169,15 +221,15 @@ sub upgrade_node_by_node
 	my ($bindir, $protocol) = @_;
 	my $c = old_cluster($bindir, $protocol);
 	my ($n1, $n2, $n3) = $c->nodes;
-	$n1->sql($STORED);
-	my $contents = $n1->sql($CONTENTS);
+	my $contents = store($c, $protocol);
+	my $check_subscription = subscribe($c, $n2);
 	my $load = start_tpcb($c);
 	for my $n ($c->nodes)
 	{
 		await_commits($c, $load);
 		$n->restart_with(undef);
 		await_commits($c, $load);
-		is($n->sql($CONTENTS), $contents, "node $n->{number} serves with the new library and the old script");
+		is($n->sql($c->{contents}), $contents, "node $n->{number} serves with the new library and the old script");
 		$n->sql('ALTER EXTENSION paxos_ext UPDATE');
 		last if $n == $n3;
 
@@ -198,9 +250,10 @@ sub upgrade_node_by_node
 		$alone->sql('SELECT paxos_resync()');
 		PaxosSchema::await_snapshot($alone, $attempts);
 		await_commits($c, $load);
-		is($alone->sql($CONTENTS), $contents, "node $alone->{number} loads a snapshot of the other version");
+		is($alone->sql($c->{contents}), $contents, "node $alone->{number} loads a snapshot of the other version");
 	}
 	await_commits($c, $load);
+	$check_subscription->();
 	check_upgraded($c, 'node by node', $contents, $c->finish_load($load));
 	return;
 }
@@ -213,8 +266,7 @@ sub upgrade_all_at_once
 	my ($n1, $n2, $n3) = $c->nodes;
 	$n3->stop;
 	$c->await_followers;
-	$n1->sql($STORED);
-	my $contents = $n1->sql($CONTENTS);
+	my $contents = store($c, $protocol);
 	my $schema = PaxosSchema::schema_of($n1);
 	$c->{last_number} = $n2->sql(q{SELECT nextval('counter')});
 	my $load = start_tpcb($c);
@@ -223,7 +275,7 @@ sub upgrade_all_at_once
 	$n1->kill9;
 	$c->restart_all_with(undef);
 
-	is($_->sql_after_barrier($CONTENTS), $contents, "node $_->{number} has everything under the old script") for $c->nodes;
+	is($_->sql_after_barrier($c->{contents}), $contents, "node $_->{number} has everything under the old script") for $c->nodes;
 	is($n3->sql('SELECT state FROM paxos.snapshot_progress'), 'none', '... the last one from the old log');
 	$_->sql('ALTER EXTENSION paxos_ext UPDATE') for $c->nodes;
 	is_deeply(PaxosSchema::schema_of($n1), $schema, 'the schema is dumped as before');
