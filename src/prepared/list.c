@@ -23,6 +23,7 @@
 #include "base/compat.h"
 #include "base/places.h"
 #include "base/require.h"
+#include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "prepared/list.h"
@@ -154,8 +155,8 @@ paxos_prepared_xact(PG_FUNCTION_ARGS)
 
 	paxos_builtin_check_execute(F_PG_PREPARED_XACT);
 
-	/* A physical standby can finish none, and shows what it has replayed. */
-	if (!RecoveryInProgress() && paxos_prepared_possible())
+	/* Neither can finish one.  A physical standby shows what it has replayed, and a witness has none. */
+	if (!RecoveryInProgress() && !paxos_witness && paxos_prepared_possible())
 		paxos_prepared_catch_up();
 	InitMaterializedSRF(fcinfo, 0);
 	foreach (lc, local_rows())

@@ -28,6 +28,7 @@ for my $what ("SELECT * FROM paxos.kv", "COPY paxos.kv TO STDOUT", "SELECT * FRO
 like($n1->sql("SELECT string_agg(coalesce(note, row_count::text), ';' ORDER BY node_id) FROM paxos_verify('t')"),
 	qr/^2000;2000;it is a witness/, 'it has nothing to verify, and says so');
 is($w->sql("SELECT count(*) FROM paxos.alarms"), 0, 'no alarms');
+is($w->sql('SELECT count(*) FROM pg_prepared_xacts'), 0, 'monitoring can read its pg_prepared_xacts');
 is($w->sql('SELECT can_write, can_read, why FROM paxos_health()'), 'f|f|This node is a witness.', 'it is nothing for a load balancer');
 for my $n ($c->nodes)
 {
