@@ -421,11 +421,20 @@ paxos_leave_cluster(PG_FUNCTION_ARGS)
 	PG_RETURN_VOID();
 }
 
+void
+paxos_check_detach_here(PaxosMembership membership, bool force)
+{
+	if (membership == PAXOS_MEMBER && !force)
+		paxos_wait_applied(paxos_wait_read_index());
+	paxos_prepared_check_none("detach the database", force);
+}
+
 /* paxos_detach_database(force boolean DEFAULT false) RETURNS void */
 Datum
 paxos_detach_database(PG_FUNCTION_ARGS)
 {
 	bool force = !PG_ARGISNULL(0) && PG_GETARG_BOOL(0);
+	PaxosMembership membership;
 
 	if (!superuser())
 		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
@@ -439,19 +448,19 @@ paxos_detach_database(PG_FUNCTION_ARGS)
 	paxos_require_right_place();
 	if (max_worker_processes == 0)
 		(void) paxos_node_load();
-	if (own_membership() == PAXOS_MEMBER && !force)
-	{
-		if (list_length(paxos_node_members()) > 1)
-			ereport(
-				ERROR,
+	membership = own_membership();
+	if (membership == PAXOS_MEMBER && !force && list_length(paxos_node_members()) > 1)
+		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("the cluster has other members"),
 				 errdetail("They would go on writing tables of which this node has an old copy."),
 				 errhint("Remove them with paxos_remove_member() first, or call "
 						 "paxos_detach_database(force => true).")));
-		paxos_wait_applied(paxos_wait_read_index());
-	}
-	paxos_prepared_check_none("detach the database", force);
+	paxos_check_detach_here(membership, force);
+
+	/* Before the root is detached, because the call cannot be repeated afterwards. */
+	if (!force)
+		(void) paxos_for_all_databases(PAXOS_ALL_CHECK_DETACH, NULL, NULL);
 	leave(DETACH);
 	(void) paxos_for_all_databases(PAXOS_ALL_DETACH, NULL, NULL);
 	if (paxos_place_of_database(MyDatabaseId) >= 0)

@@ -5,7 +5,12 @@
 #ifndef PAXOS_ADMIN_LEAVE_H
 #define PAXOS_ADMIN_LEAVE_H
 
+#include "base/shmem.h"
+
 extern void paxos_leave_at_outcome(bool committed);
+
+/* Catches up, and raises an error if a detachment would discard a prepared transaction.  With force it only warns. */
+extern void paxos_check_detach_here(PaxosMembership membership, bool force);
 
 /* Without any check.  If it does not detach, it drops what is replicated. */
 extern void paxos_leave_here(bool detach);

@@ -60,10 +60,10 @@ in_one_database(const void *argument)
 		(void) call("paxos_undrain()");
 	else if (task->what == PAXOS_ALL_LEAVE)
 		paxos_leave_here(false);
+	else if (task->what == PAXOS_ALL_CHECK_DETACH)
+		paxos_check_detach_here(membership, false);
 	else if (task->what == PAXOS_ALL_DETACH)
-		(void) call(
-			psprintf("paxos_detach_database(%s)",
-					 paxos_standing_in(paxos_cluster).config.n_members > 1 ? "true" : "false"));
+		(void) call("paxos_detach_database(true)");
 	else if (task->what == PAXOS_ALL_TRUST && membership == PAXOS_FENCED)
 		(void) call("paxos_trust_node(true)");
 	else if (task->what == PAXOS_ALL_RECOVER)

@@ -5,7 +5,7 @@ use PaxosCluster;
 use PaxosServer;
 use Test::More;
 
-my $c = whole_cluster(room => 3);
+my $c = whole_cluster(room => 3, conf => "max_prepared_transactions = 1\n");
 my ($n1, $n2, $n3) = $c->nodes;
 my @names = qw(a b c);
 
@@ -102,6 +102,10 @@ await_all($n1, 'members = 1');
 $n1->sql('CREATE ROLE late; CREATE TABLE more (id int); GRANT ALL ON more TO late; DROP TABLE more; ' . 'DROP ROLE late', database => 'a');
 is(counts($n1), $written, 'a recovery covers all databases');
 
+$n1->sql(q{BEGIN; CREATE TABLE pending (id int); PREPARE TRANSACTION 'p'}, database => 'b');
+$n1->fails('SELECT paxos_detach_database()', '55000', qr/prepared transactions.*database "b"/s, 'a prepared transaction of any database prevents a detachment');
+is($n1->sql('SELECT state FROM paxos.status'), 'member', '... of the root, too');
+$n1->sql(q{COMMIT PREPARED 'p'}, database => 'b');
 $n1->sql('SELECT paxos_detach_database()');
 $n1->restart;
 is(counts($n1), $written, 'and so does paxos_detach_database()');
