@@ -22,6 +22,7 @@
 #include "utils/inval.h"
 
 #include "activity/requester.h"
+#include "base/clusters.h"
 #include "base/error.h"
 #include "base/shmem.h"
 #include "roles/deparse.h"
@@ -99,5 +100,11 @@ paxos_requester_role(const PaxosRequester *requester)
 						errmsg("the node lags, and may have outdated privileges for role \"%s\"",
 							   requester->name)));
 	AcceptInvalidationMessages();
-	return find_replicated(requester);
+	role = find_replicated(requester);
+
+	/* A further database knows only names (roles/replicated.c), so the role may be a local one that can do more. */
+	if (OidIsValid(role) && PaxosIsFurther(paxos_cluster) &&
+		digest_of_memberships(role) != requester->memberships)
+		return InvalidOid;
+	return role;
 }

@@ -107,4 +107,12 @@ same_again('and no node is stuck');
 my @roles = split /,/, everywhere(q{SELECT string_agg(rolname, ' ' ORDER BY rolname), (SELECT md5(relacl::text) FROM pg_class WHERE relname = 't') FROM pg_roles}, @d);
 is("$roles[1],$roles[2]", "$roles[0],$roles[0]", 'all nodes have the same roles and privileges');
 
+# ---- local roles of one name ----
+$n1->sql('SET paxos.ddl = tables; CREATE ROLE namesake LOGIN');
+$n2->sql('SET paxos.ddl = tables; CREATE ROLE namesake SUPERUSER');
+my $session = $n2->session(@d);
+is($n1->sql("SELECT query FROM paxos.stat_activity WHERE NOT self AND pid = $session->{pid}", database => 'e', user => 'namesake'),
+	'<insufficient privilege>', 'a local role does not get the further privileges of its namesake');
+$session->close;
+
 done_testing();
