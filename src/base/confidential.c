@@ -34,6 +34,12 @@ paxos_confidential(const char *text)
 }
 
 const char *
+paxos_confidential_substitute(void)
+{
+	return text_for(GetUserId(), NULL);
+}
+
+const char *
 paxos_confidential_message(const char *text)
 {
 	return text_for(GetOuterUserId(), paxos_confidential(text));

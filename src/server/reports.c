@@ -15,6 +15,7 @@
 #include "admin/ask_members.h"
 #include "base/catalog_scan.h"
 #include "base/compat.h"
+#include "base/confidential.h"
 #include "base/error.h"
 #include "base/places.h"
 #include "base/require.h"
@@ -30,6 +31,13 @@ PG_FUNCTION_INFO_V1(paxos_sql_database_room);
 PG_FUNCTION_INFO_V1(paxos_sql_await_database);
 
 #define LOOK_MS 2
+
+/* The member answers with the privileges of a node, so $1, unless null, replaces the text of a problem. */
+#define MEMBERS_REPORTS                                                                          \
+	"SELECT coalesce(pg_catalog.json_agg(d), '[]') FROM (SELECT name, state, membership, voter," \
+	" leader, applied, members, voters, usable, alarms,"                                         \
+	" CASE WHEN problem IS NOT NULL THEN coalesce($1::text, problem) END AS problem"             \
+	" FROM paxos.databases) d"
 
 enum
 {
@@ -91,7 +99,8 @@ report(ReturnSetInfo *result, const char *name, const char *state, int cluster, 
 	values[COLUMN_VOTERS] = Int32GetDatum(px_config_voters(&s.config));
 	values[COLUMN_USABLE] = BoolGetDatum(s.usable);
 	values[COLUMN_ALARMS] = Int32GetDatum(s.n_alarms);
-	values[COLUMN_PROBLEM] = CStringGetTextDatum(problem != NULL ? problem : "");
+	values[COLUMN_PROBLEM] =
+		CStringGetTextDatum(problem != NULL ? paxos_confidential(problem) : "");
 	for (int i = COLUMN_MEMBERSHIP; i <= COLUMN_VOTERS; i++)
 		nulls[i] = cluster < 0 && i != COLUMN_VOTER;
 	nulls[COLUMN_LEADER] = leader == NULL;
@@ -140,6 +149,7 @@ paxos_members_database_reports(PG_FUNCTION_ARGS)
 {
 	ReturnSetInfo *result = (ReturnSetInfo *) fcinfo->resultinfo;
 	PaxosQuestion questions[PX_MAX_MEMBERS];
+	const char *params[] = {paxos_confidential_substitute()};
 	int n = 0;
 	ListCell *lc;
 
@@ -147,8 +157,7 @@ paxos_members_database_reports(PG_FUNCTION_ARGS)
 	InitMaterializedSRF(fcinfo, 0);
 	foreach (lc,
 			 paxos_cluster == PAXOS_ROOT && paxos_server_is_whole() ? paxos_node_members() : NIL)
-		questions[n++] = (PaxosQuestion){
-			lfirst(lc), "SELECT coalesce(pg_catalog.json_agg(d), '[]') FROM paxos.databases d"};
+		questions[n++] = (PaxosQuestion){lfirst(lc), MEMBERS_REPORTS, 1, params};
 	paxos_ask_members(questions, n, PAXOS_STATEMENT_APPLICATION "database");
 	for (int i = 0; i < n; i++)
 	{

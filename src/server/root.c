@@ -12,6 +12,7 @@
 #include "utils/builtins.h"
 
 #include "admin/ask_members.h"
+#include "base/confidential.h"
 #include "base/errand.h"
 #include "base/error.h"
 #include "base/places.h"
@@ -144,7 +145,9 @@ paxos_root_await_members(int64 number)
 			else
 				ereport(WARNING,
 						(errmsg("member \"%s\" has not followed yet", q[i].member->name),
-						 q[i].values[0][0] != '\0' ? errdetail_internal("%s", q[i].values[0]) : 0,
+						 q[i].values[0][0] != '\0'
+							 ? errdetail_internal("%s", paxos_confidential_message(q[i].values[0]))
+							 : 0,
 						 errhint("It goes on trying.  See paxos.cluster_databases.")));
 		}
 	}

@@ -37,6 +37,7 @@
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
+#include "base/confidential.h"
 #include "base/errand.h"
 #include "base/error.h"
 #include "base/hold_off.h"
@@ -150,10 +151,12 @@ settled_number(const char *name)
 			return place.number;
 		problem = paxos_problem_of(place.number != 0 ? place.number : row->number);
 		if (paxos_now_us() > deadline)
-			ereport(ERROR, (errcode(ERRCODE_OBJECT_IN_USE),
-							errmsg("database \"%s\" is being created or dropped", name),
-							problem != NULL ? errdetail_internal("%s", problem) : 0,
-							errhint("Check paxos.databases, and retry here or on another node.")));
+			ereport(ERROR,
+					(errcode(ERRCODE_OBJECT_IN_USE),
+					 errmsg("database \"%s\" is being created or dropped", name),
+					 problem != NULL ? errdetail_internal("%s", paxos_confidential_message(problem))
+									 : 0,
+					 errhint("Check paxos.databases, and retry here or on another node.")));
 		sleep_briefly();
 	}
 }
