@@ -153,7 +153,8 @@ sub flush_delay
 	close $f;
 }
 
-sub clock { my ($self, $node, $spec) = @_; write_file("$node->{dir}/clock", "$spec\n"); }
+# A process keeps the last speed that it has read, unless the file names another.
+sub clock { my ($self, $node, $spec) = @_; write_file("$node->{dir}/clock", $spec =~ / x/ ? "$spec\n" : "$spec x1\n"); }
 
 # add(fault, [from, to, rule]...) and remove(fault): the links of one fault.
 sub add
