@@ -47,6 +47,18 @@ paxos_look_up_membership(void)
 	return membership;
 }
 
+/* A node that leads aims its forwarding connection nowhere else, so it would go on calling a predecessor that has been removed. */
+static void
+drop_forward_to_stranger(PaxosLife *life)
+{
+	if (life->forward == NULL || life->forward->node == life->leader ||
+		paxos_find_peer(life, life->forward->node) != NULL)
+		return;
+	paxos_peer_destroy(life->forward);
+	life->forward = NULL;
+	paxos_peer_sockets_generation++;
+}
+
 /*
  * Connections to the members as they are now; those that stay are kept unless
  * their address changed.
@@ -101,6 +113,7 @@ paxos_load_peers(PaxosLife *life)
 		if (old[i] != NULL)
 			paxos_peer_destroy(old[i]);
 	}
+	drop_forward_to_stranger(life);
 	paxos_peer_sockets_generation++;
 	life->status_stale = true;
 }
@@ -224,6 +237,7 @@ do_publish(PaxosLife *life, const px_action *a)
 	if (leader_changed)
 	{
 		aim_forward(life, life->leader);
+		drop_forward_to_stranger(life);
 		life->status_stale = true;
 	}
 	if (role_changed)

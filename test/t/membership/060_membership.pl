@@ -101,6 +101,7 @@ $n1->sql("SELECT paxos_remove_member('1')");
 my $new = $c->await_leader(except => $n1);
 is($new->sql("SELECT applied FROM paxos_kv_put('k', '2')"), 't', 'the leader removed itself, and the others go on');
 $n1->poll_sql("SELECT state = 'removed' FROM paxos.status");
+ok($n1->poll_sql(q{SELECT count(*) FROM pg_stat_activity WHERE application_name = 'paxos forward'}, 0, 30), 'its successor no longer connects to it');
 $n1->sql("CALL paxos_rejoin('" . $n1->member_conninfo . "')");
 await_voter($n2, $n1);
 is(id_of($n1), 6, 'it comes back in one call');
