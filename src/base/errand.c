@@ -6,7 +6,7 @@
  * preloaded, which gives a function the same address in all processes.  As in a parallel query, the worker's messages come back
  * through a queue.  Only the caller logs an error.
  *
- * No state.
+ * State: the watch of this process.
  */
 #include "postgres.h"
 
@@ -20,6 +20,7 @@
 #include "storage/proc.h"
 #include "storage/shm_mq.h"
 #include "tcop/tcopprot.h"
+#include "utils/guc.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
@@ -40,6 +41,9 @@
 #define RETRY_MS 5
 #define FREE_WORKER_US UINT64CONST(5000000)
 
+/* The queue sets the latch, so this only bounds how late a watch notices something that does not. */
+#define WATCH_MS 1000
+
 /* The type of the worker's last message.  The others are those of errors and notices. */
 #define ANSWER 'X'
 
@@ -52,6 +56,8 @@ typedef struct Request
 } Request;
 
 #define ARGUMENT_OFFSET (QUEUE_BYTES + MAXALIGN(sizeof(Request)))
+
+void (*paxos_errand_watch)(int cluster) = NULL;
 
 extern PGDLLEXPORT void paxos_errand_main(Datum arg);
 
@@ -145,6 +151,7 @@ paxos_errand_main(Datum arg)
 	BackgroundWorkerInitializeConnectionByOid(request->database, InvalidOid,
 											  BGWORKER_BYPASS_ALLOWCONN);
 	paxos_worker_secure();
+	SetConfigOption("client_min_messages", "warning", PGC_SUSET, PGC_S_OVERRIDE);
 	PG_TRY();
 	{
 		run(dsm_segment_address(segment));
@@ -191,17 +198,24 @@ start_worker(dsm_segment *segment)
 }
 
 static char *
-await_answer(shm_mq_handle *queue)
+await_answer(shm_mq_handle *queue, int cluster)
 {
 	for (;;)
 	{
+		shm_mq_result received;
 		StringInfoData message;
 		ErrorData error;
 		Size length;
 		void *data;
 		char type;
 
-		if (shm_mq_receive(queue, &length, &data, false) != SHM_MQ_SUCCESS)
+		while ((received = shm_mq_receive(queue, &length, &data, true)) == SHM_MQ_WOULD_BLOCK)
+		{
+			if (paxos_errand_watch != NULL)
+				paxos_errand_watch(cluster);
+			PAXOS_SLEEP(WATCH_MS, "PaxosErrand");
+		}
+		if (received != SHM_MQ_SUCCESS)
 			ereport(ERROR, (errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
 							errmsg("the worker that acts in another database has ended"),
 							errdetail("Its work may or may not have taken effect.")));
@@ -246,7 +260,7 @@ paxos_errand(int cluster, Oid database, PaxosErrand errand, const void *argument
 		worker = start_worker(segment);
 		on_dsm_detach(segment, terminate, PointerGetDatum(worker));
 		MemoryContextSwitchTo(caller);
-		result = await_answer(shm_mq_attach((shm_mq *) bytes, segment, worker));
+		result = await_answer(shm_mq_attach((shm_mq *) bytes, segment, worker), cluster);
 
 		/* The caller may need the database for itself next. */
 		(void) WaitForBackgroundWorkerShutdown(worker);

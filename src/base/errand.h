@@ -18,6 +18,9 @@ extern char *paxos_errand(int cluster, Oid database, PaxosErrand errand, const v
 /* The same in the database of a cluster. */
 extern char *paxos_errand_in(int cluster, PaxosErrand errand, const void *argument, Size size);
 
+/* If set, it is called now and then while this process waits for an errand, and can end it with an error. */
+extern void (*paxos_errand_watch)(int cluster);
+
 /* In an errand: commits, and begins the next transaction. */
 extern void paxos_errand_commit(void);
 

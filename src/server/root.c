@@ -12,7 +12,6 @@
 #include "utils/builtins.h"
 
 #include "admin/ask_members.h"
-#include "base/confidential.h"
 #include "base/errand.h"
 #include "base/error.h"
 #include "base/places.h"
@@ -143,12 +142,8 @@ paxos_root_await_members(int64 number)
 			if (paxos_now_us() < deadline)
 				members = lappend(members, unconstify(PaxosMember *, q[i].member));
 			else
-				ereport(WARNING,
-						(errmsg("member \"%s\" has not followed yet", q[i].member->name),
-						 q[i].values[0][0] != '\0'
-							 ? errdetail_internal("%s", paxos_confidential_message(q[i].values[0]))
-							 : 0,
-						 errhint("It goes on trying.  See paxos.cluster_databases.")));
+				ereport(WARNING, (errmsg("member \"%s\" has not followed yet", q[i].member->name),
+								  errhint("It goes on trying.  See paxos.cluster_databases.")));
 		}
 	}
 }

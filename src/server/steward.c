@@ -34,6 +34,7 @@
 
 #include "acceptor/journal_file.h"
 #include "base/alarm.h"
+#include "base/errand.h"
 #include "base/error.h"
 #include "base/hold_off.h"
 #include "base/places.h"
@@ -376,6 +377,20 @@ drop(const Case *c)
 	ereport(LOG, (errmsg("paxos steward: database \"%s\" was dropped", NameStr(c->place.name))));
 }
 
+/* The other members drop their copies at once, so an errand in it could wait for a majority that never comes. */
+static void
+give_up_if_unlisted(int cluster)
+{
+	PaxosDatabasePlace place;
+	PaxosListing now;
+
+	if (cluster >= 0 && paxos_place_get(cluster, &place) &&
+		paxos_listed(&listing, place.number, NULL) != NULL && paxos_listing_copy(&now) &&
+		paxos_listed(&now, place.number, NULL) == NULL)
+		ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
+						errmsg("the database has been dropped concurrently")));
+}
+
 static void
 remove_database(Case *c, PaxosFate fate)
 {
@@ -628,6 +643,7 @@ paxos_steward_main(Datum arg)
 	}
 	paxos_worker_begin(SignalHandlerForConfigReload, die, paxos_learner_lock,
 					   &paxos_shared->steward_procno);
+	paxos_errand_watch = give_up_if_unlisted;
 	for (;;)
 	{
 		MemoryContextReset(round);

@@ -108,7 +108,7 @@ $n3->sql('CREATE TABLE t (id serial PRIMARY KEY)', database => 'd');
 	kill_and_check('DROP: in the middle of removing it', $statement, 0);
 }
 
-$n3->sql('CREATE DATABASE d; CREATE DATABASE e');
+is($n3->try('CREATE DATABASE d; CREATE DATABASE e')->{err}, '', 'without a fault there is no warning');
 is(join(',', map { databases_of($_) } $c->nodes), 'd e,d e,d e', 'no place has been lost');
 is($n1->sql(q{SELECT count(*) FROM paxos.cluster_databases WHERE problem IS NOT NULL AND state <> 'root'}), 0, 'and no problem is left');
 
