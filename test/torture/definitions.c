@@ -248,10 +248,12 @@ create_table(Owner *o)
 		   change(o, "GRANT SELECT, INSERT ON torture_post_%1$d TO torture_staff_%1$d");
 }
 
+/* Functions change in bursts, because each change makes a joining node ask for its snapshot again (docs/operations.md). */
 static bool
 change_default(Owner *o)
 {
-	bool of_function = draw_from(&o->random) % 3 == 0;
+	bool in_burst = now_us() / 1000000 % 16 < 4;
+	bool of_function = draw_from(&o->random) % 4 != 0 && in_burst;
 	int *value = of_function ? &o->by_function : &o->by_default;
 	Told told = try_change(o, of_function ? SET_FUNCTION : SET_DEFAULT, *value + 1);
 

@@ -151,7 +151,7 @@ END
 	{
 		my $now = PaxosCluster::now() - $run_began;
 		my $more = $nemesis->step($now);
-		last if $now >= $o{time} && !$more;
+		last if ($now >= $o{time} || $nemesis->{given_up}) && !$more;
 		usleep(30_000);
 	}
 
