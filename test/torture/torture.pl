@@ -151,6 +151,7 @@ END
 	{
 		my $now = PaxosCluster::now() - $run_began;
 		my $more = $nemesis->step($now);
+		die "interrupted\n" if $interrupted;		# an eval may have caught the signal's own error
 		last if ($now >= $o{time} || $nemesis->{given_up}) && !$more;
 		usleep(30_000);
 	}
