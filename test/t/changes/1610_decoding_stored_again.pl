@@ -39,6 +39,10 @@ $n1->sql('DROP EXTENSION kit; DROP TABLE old');
 $c->await_equal;
 $_->sql(q{SELECT FROM pg_drop_replication_slot('feed')}) for $n1, $n2;
 
+# PostgreSQL's decoder fails an assertion on cmin if a catalog row takes the place of one that its transaction has rolled back,
+# after a savepoint as after a trial.  A slot that is never read keeps those places from being freed.
+$n1->sql(q{VACUUM; SELECT FROM pg_create_logical_replication_slot('unread', 'test_decoding')}) if $n1->sql('SHOW debug_assertions') eq 'on';
+
 # Each statement runs in a session of its own, on node 1 and on the plain server.
 sub decodes_alike
 {
@@ -54,6 +58,13 @@ sub decodes_alike
 	return ok($compared{transactions}, $name) || diag($@);
 }
 
+sub migration
+{
+	my ($t) = @_;
+	return "CREATE TABLE $t (id int DEFAULT 0)",
+	  'BEGIN; ' . join('', map { "ALTER TABLE $t ADD c$_ int DEFAULT $_; INSERT INTO $t VALUES ($_); " } 1 .. 8) . 'COMMIT';
+}
+
 decodes_alike(
 	'rewrites',
 	"CREATE TABLE sale (id int PRIMARY KEY, note text); INSERT INTO sale VALUES (1, $LONG), (2, 'short')",
@@ -64,6 +75,9 @@ decodes_alike(
 	q{BEGIN; TRUNCATE sale; INSERT INTO sale VALUES (6); ALTER TABLE sale ADD later serial; COMMIT},
 	q{CREATE TABLE trace (n int); CREATE FUNCTION traced() RETURNS int LANGUAGE sql AS 'INSERT INTO trace VALUES (7) RETURNING n'},
 	'ALTER TABLE sale ADD seven int DEFAULT traced()');
+decodes_alike(
+	'definitions and rows by turns, whose catalog rows can take the places of those that trials have left',
+	map { migration("wide$_") } 1 .. 8);
 decodes_alike(
 	'a rewrite of partitions without a key, in parts',
 	q{CREATE TABLE event (id int, what text) PARTITION BY LIST ((id % 2)); ALTER TABLE event REPLICA IDENTITY FULL;
@@ -110,6 +124,7 @@ like(changes($n2), qr/\Atable paxos\.kv: INSERT: key\[text\]:'colour'.*\z/, 'pax
 # ---- publications ----
 
 $n1->sql(<<'SQL');
+DO $$BEGIN FOR i IN 1 .. 8 LOOP EXECUTE 'DROP TABLE wide' || i; END LOOP; END$$;
 DROP TABLE sale, bare, line, event, trace, summary, selected, in_block, explained, heavy CASCADE;
 DROP EXTENSION kit;
 CREATE PUBLICATION everything FOR ALL TABLES;
