@@ -458,7 +458,7 @@ paxos_detach_database(PG_FUNCTION_ARGS)
 						 "paxos_detach_database(force => true).")));
 	paxos_check_detach_here(membership, force);
 
-	/* Before the root is detached, because the call cannot be repeated afterwards. */
+	/* Of all before any is detached, because each commits by itself. */
 	if (!force)
 		(void) paxos_for_all_databases(PAXOS_ALL_CHECK_DETACH, NULL, NULL);
 	leave(DETACH);
