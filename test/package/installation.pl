@@ -16,7 +16,7 @@ my $library = '/usr/lib/postgresql/15/lib/paxos_ext.so';
 my ($package) = grep { !/dbgsym/ } glob("$packages/postgresql-15-paxos-ext_*.deb") or die "no package in $packages\n";
 system('cp', $package, "$root/root/") == 0 or die;
 open my $depends, '-|', 'dpkg-deb', '--field', $package, 'Depends' or die "dpkg-deb: $!\n";
-like(scalar readline $depends, qr/\bpostgresql-15 \(>= 15\.\d+\)/, 'the package needs the minor release that it was built for');
+like(scalar readline $depends, qr/\bpostgresql-15 \(>[=>] 15\.\d+\)/, 'the package needs the minor release that it was built for');
 close $depends;
 
 follow(qr{^(?:scripts/package|make install)$}m);		# made, and the other way

@@ -95,7 +95,7 @@ $n1->sql('GRANT EXECUTE ON FUNCTION paxos.share_setting TO clerk');
 like(try_psql($n1, 'app', q{SELECT paxos.share_setting('work_mem', '1MB')}, %clerk)->{err}, qr/permission denied/, 'not even with EXECUTE');
 $n1->sql('GRANT EXECUTE ON FUNCTION paxos.alter_system, paxos.try_setting TO clerk');
 like(try_psql($n1, 'app', "SELECT paxos.$_", %clerk)->{err}, qr/must be superuser/, "nor $_")
-  for q{alter_system('work_mem', '1MB', false)}, q{try_setting('work_mem', '1MB', 'port')};
+  for q{alter_system($$work_mem$$, '1MB', false)}, q{try_setting('work_mem', '1MB', 'port')};
 
 # ---- doctor ----
 
