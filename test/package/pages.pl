@@ -23,7 +23,7 @@ system('cp', '-r', "$FindBin::RealBin/../lib", "$FindBin::RealBin/../software", 
 system('cp', (map { "$FindBin::RealBin/../t/manual/$_.pl" } qw(095_operations 1070_recovery)), "$root$tests/test/t/manual/") == 0 or die;
 for my $test (qw(t/manual/095_operations.pl t/manual/1070_recovery.pl software/haproxy.pl software/prometheus.pl))
 {
-	my $r = shell('db1', 'postgres', "cd $tests/work\nexport HOME=$tests/work PAXOS_WORK=$tests/work PAXOS_BINDIR=/usr/lib/postgresql/15/bin\nexec perl -I$tests/test/lib $tests/test/$test");
+	my $r = shell('db1', 'postgres', "cd $tests/work\nunset PGCLUSTER\nexport HOME=$tests/work PAXOS_WORK=$tests/work PAXOS_BINDIR=/usr/lib/postgresql/15/bin\nexec perl -I$tests/test/lib $tests/test/$test");
 	my $passed = () = $r->{out} =~ /^ok /mg;
 	ok($r->{ok} && $r->{out} =~ /^1\.\.$passed$/m, "$test: $passed passed") or diag($r->{out});
 }
