@@ -58,6 +58,9 @@ system('git', 'clone', '-q', "$FindBin::RealBin/../..", "$root/root/paxos_ext") 
 run_on('db1', 'root', "cd paxos_ext && scripts/package && apt-get install ./build/postgresql-$new-paxos-ext_*.deb");
 pass("paxos_ext is made for PostgreSQL $new");
 my ($leave, $drop, $upgrade) = section('Major release of PostgreSQL');
+
+# As the page says for a cluster that was set up by hand.
+$upgrade =~ s{ \S+/paxosctl\.conf\b}{} and $upgrade =~ s{^cp -a \S+/paxosctl .*\n}{}m or die "upgrade.md copies no files of paxosctl\n";
 my ($add) = slurp("$docs/by-hand.md") =~ /^(SELECT paxos_add_member.*)/m or die "by-hand.md adds no member\n";
 for my $i (1 .. 3)
 {
