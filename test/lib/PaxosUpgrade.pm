@@ -126,7 +126,7 @@ sub subscribe
 		$p->sql('INSERT INTO reading VALUES (-1)');
 		$n->poll_sql('SELECT min(n) FROM reading', -1);
 		my $rows = 'SELECT count(*), sum(n) FROM reading';
-		is($c->same_everywhere($rows, 'the subscribed table is equal'), $p->sql($rows), '... and has each row once');
+		is($_->sql_after_barrier($rows), $p->sql($rows), "node $_->{number} has each row of the publisher once") for $c->nodes;
 	};
 }
 

@@ -29,10 +29,16 @@ END $$
 SQL
 
 my $s = $n[0]->session;
-$s->ask("CALL pay()");
-$n[0]->poll_sql("SELECT count(*) = 1 FROM pg_stat_activity WHERE pid = $s->{pid} AND wait_event = 'PgSleep'");
-$n[1]->sql("UPDATE account SET balance = 5 WHERE id = 1");
-my $said = $s->answer;
+my $said;
+
+# A second signal of the learner may end the procedure before it has committed anything.
+PaxosCluster::poll('the procedure commits', sub {
+	$s->ask("CALL pay()");
+	$n[0]->poll_sql("SELECT count(*) = 1 FROM pg_stat_activity WHERE pid = $s->{pid} AND wait_event = 'PgSleep'");
+	$n[1]->sql("UPDATE account SET balance = 5 WHERE id = 1");
+	$said = $s->answer;
+	return $n[0]->sql_after_barrier("SELECT balance FROM account WHERE id = 2");
+});
 like($said, qr/had to make way/, 'its first transaction had to make way');
 like($said, qr/57014/, 'it was cancelled');
 unlike($said, qr/40001/, '... and nobody says that it can be tried again');
