@@ -64,6 +64,7 @@ build_test_programs() {
 	build_one "$1/orders" torture/orders.c "$TOP/test/torture/talk.c" -L"$("$PG_CONFIG" --libdir)" -lpq -lpthread
 	build_one "$1/definitions" torture/definitions.c "$TOP/test/torture/talk.c" -L"$("$PG_CONFIG" --libdir)" -lpq -lpthread
 	build_one "$1/slow_disk.so" torture/slow_disk.c -shared -fPIC -ldl
+	build_one "$1/wall_clock.so" torture/wall_clock.c -shared -fPIC -ldl
 	build_one "$1/cold_disk.so" lib/cold_disk.c -shared -fPIC -ldl
 	build_one "$1/fork_server.so" lib/fork_server.c -shared -fPIC
 	build_one "$1/quick_exit.so" lib/quick_exit.c -shared -fPIC

@@ -113,12 +113,11 @@ sub new
 	my @preload;
 	if ($o{slow_disk}) { push @preload, $o{slow_disk}; $self->{features}{slow_disk} = 'a preloaded library delays fsync and fdatasync'; }
 	else { $self->{missing}{slow_disk} = 'the library that delays flushes could not be built'; }
-	my ($faketime) = grep { -e } map { "$_/faketime/libfaketime.so.1" } glob('/usr/lib/*-linux-gnu'), '/usr/lib', '/usr/local/lib', '/usr/lib64';
 	# One whose clock leaps while it waits for the next checkpoint ends by an assertion of PostgreSQL's own.
 	my $asserts = qx{'$PaxosCluster::BINDIR/pg_config' --configure} =~ /--enable-cassert/;
 	if ($asserts) { $self->{missing}{clock} = 'a server with assertions does not bear it'; }
-	elsif ($faketime) { push @preload, $faketime; $self->{features}{clock} = "wall clock by $faketime"; }
-	else { $self->{missing}{clock} = 'libfaketime is not installed'; }
+	elsif ($o{wall_clock}) { push @preload, $o{wall_clock}; $self->{features}{clock} = 'a preloaded library moves the wall clock'; }
+	else { $self->{missing}{clock} = 'the library that moves it could not be built'; }
 	$self->{preload} = join ':', @preload;
 	return $self;
 }
@@ -130,19 +129,16 @@ sub switches
 	open my $f, '>', "$d/disk_delay" or die $!;
 	print $f pack('i', 0);
 	close $f;
-	write_file("$d/clock", "+0\n");
+	write_file("$d/clock", pack('q3', 0, time, 0));
 }
 
 # CLOCK_BOOTTIME and CLOCK_MONOTONIC stay true: the extension measures time by
-# the first, and the protocol asks that it runs evenly (protocol.md).  So do the times
-# of files, as on a machine whose clock jumps: libfaketime would move those, too, and
-# with them the one by which a node knows its data directory (acceptor/identity.c).
+# the first, and the protocol asks that it runs evenly (protocol.md).
 sub environment
 {
 	my ($self, $node, $program) = @_;
 	return () unless $program =~ m{/(pg_ctl|postgres)$} && $self->{preload};
-	return ("LD_PRELOAD=$self->{preload}", "TORTURE_DISK=$node->{dir}/disk_delay", "FAKETIME_TIMESTAMP_FILE=$node->{dir}/clock",
-		'FAKETIME_CACHE_DURATION=1', 'FAKETIME_DONT_FAKE_MONOTONIC=1', 'NO_FAKE_STAT=1');
+	return ("LD_PRELOAD=$self->{preload}", "TORTURE_DISK=$node->{dir}/disk_delay", "TORTURE_CLOCK=$node->{dir}/clock");
 }
 
 sub flush_delay
@@ -153,8 +149,16 @@ sub flush_delay
 	close $f;
 }
 
-# A process keeps the last speed that it has read, unless the file names another.
-sub clock { my ($self, $node, $spec) = @_; write_file("$node->{dir}/clock", $spec =~ / x/ ? "$spec\n" : "$spec x1\n"); }
+# "-5" is five seconds behind, and "+0 x3" runs three times as fast from now on.
+sub clock
+{
+	my ($self, $node, $spec) = @_;
+	my ($ahead, $speed) = split / x/, $spec;
+	open my $f, '+<', "$node->{dir}/clock" or die $!;
+	syswrite $f, pack('q3', $ahead, time, 100 * ($speed // 1) - 100);
+	close $f;
+	return;
+}
 
 # add(fault, [from, to, rule]...) and remove(fault): the links of one fault.
 sub add

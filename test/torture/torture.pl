@@ -100,7 +100,7 @@ sub main
 	# ---- ground and cluster ------------------------------------------------
 	my @gid = (getpwnam $o{user})[3];
 	my %g = (dir => $dir, user => $o{user}, group => $gid[0], disk_mb => 2048, delay => -x "$o{bin}/delay" ? "$o{bin}/delay" : undef,
-		slow_disk => -e "$o{bin}/slow_disk.so" ? "$o{bin}/slow_disk.so" : undef);
+		slow_disk => -e "$o{bin}/slow_disk.so" ? "$o{bin}/slow_disk.so" : undef, wall_clock => -e "$o{bin}/wall_clock.so" ? "$o{bin}/wall_clock.so" : undef);
 	$ground = $o{loopback} ? TortureGround::Loopback->new(%g) : TortureGround::Namespaces->new(%g);
 
 	say_("torture: $o{nodes} nodes, " . ($o{witness} ? 'a witness among them, ' : '') . ($o{replicated} ? 'a replicated database, ' : $o{'new-objects'} ? 'new objects replicated, ' : '') . "$o{time} s, seed $o{seed}, " . ($o{loopback} ? "on loopback ($why_loopback)" : 'each in its own network namespace'));

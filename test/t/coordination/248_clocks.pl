@@ -11,7 +11,7 @@ use PaxosCluster;
 use Test::More;
 use TortureGround;
 
-my $ground = TortureGround::Loopback->new(user => scalar getpwuid $>);
+my $ground = TortureGround::Loopback->new(user => scalar(getpwuid $>), wall_clock => dirname($PaxosCluster::LOAD) . '/wall_clock.so');
 plan skip_all => $ground->missing->{clock} if !$ground->can('clock');
 my $c = PaxosCluster->new(nodes => 3, ground => $ground);
 $c->await_followers;
