@@ -85,6 +85,7 @@ PG_FUNCTION_INFO_V1(paxos_leave_cluster);
 PG_FUNCTION_INFO_V1(paxos_detach_database);
 PG_FUNCTION_INFO_V1(paxos_rejoin);
 
+#define DETACH_ACTION "detach the database"
 #define READMIT_TIMEOUT_MS 120000
 
 /* For an election that is under way. */
@@ -422,11 +423,28 @@ paxos_leave_cluster(PG_FUNCTION_ARGS)
 }
 
 void
-paxos_check_detach_here(PaxosMembership membership, bool force)
+paxos_check_detach_here(PaxosMembership membership)
 {
-	if (membership == PAXOS_MEMBER && !force)
+	if (membership == PAXOS_MEMBER)
 		paxos_wait_applied(paxos_wait_read_index());
-	paxos_prepared_check_none("detach the database", force);
+	paxos_prepared_check_none(DETACH_ACTION, false);
+}
+
+void
+paxos_detach_here(bool force)
+{
+	int place;
+
+	/* Without the workers, nothing more is prepared. */
+	paxos_hold_off_until_end();
+	paxos_prepared_check_none(DETACH_ACTION, force);
+	leave(DETACH);
+	place = paxos_place_of_database(MyDatabaseId);
+	if (place >= 0)
+	{
+		paxos_own_table_clear("further_database");
+		paxos_place_free(place);
+	}
 }
 
 /* paxos_detach_database(force boolean DEFAULT false) RETURNS void */
@@ -456,18 +474,15 @@ paxos_detach_database(PG_FUNCTION_ARGS)
 				 errdetail("They would go on writing tables of which this node has an old copy."),
 				 errhint("Remove them with paxos_remove_member() first, or call "
 						 "paxos_detach_database(force => true).")));
-	paxos_check_detach_here(membership, force);
 
 	/* Of all before any is detached, because each commits by itself. */
 	if (!force)
-		(void) paxos_for_all_databases(PAXOS_ALL_CHECK_DETACH, NULL, NULL);
-	leave(DETACH);
-	(void) paxos_for_all_databases(PAXOS_ALL_DETACH, NULL, NULL);
-	if (paxos_place_of_database(MyDatabaseId) >= 0)
 	{
-		paxos_own_table_clear("further_database");
-		paxos_place_free(paxos_place_of_database(MyDatabaseId));
+		paxos_check_detach_here(membership);
+		(void) paxos_for_all_databases(PAXOS_ALL_CHECK_DETACH, NULL, NULL);
 	}
+	paxos_detach_here(force);
+	(void) paxos_for_all_databases(force ? PAXOS_ALL_FORCE_DETACH : PAXOS_ALL_DETACH, NULL, NULL);
 	PG_RETURN_VOID();
 }
 

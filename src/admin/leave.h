@@ -9,8 +9,11 @@
 
 extern void paxos_leave_at_outcome(bool committed);
 
-/* Catches up, and raises an error if a detachment would discard a prepared transaction.  With force it only warns. */
-extern void paxos_check_detach_here(PaxosMembership membership, bool force);
+/* Catches up, and raises an error if a detachment would discard a prepared transaction. */
+extern void paxos_check_detach_here(PaxosMembership membership);
+
+/* Of this database alone.  Only with force does it discard prepared transactions. */
+extern void paxos_detach_here(bool force);
 
 /* Without any check.  If it does not detach, it drops what is replicated. */
 extern void paxos_leave_here(bool detach);

@@ -61,9 +61,14 @@ in_one_database(const void *argument)
 	else if (task->what == PAXOS_ALL_LEAVE)
 		paxos_leave_here(false);
 	else if (task->what == PAXOS_ALL_CHECK_DETACH)
-		paxos_check_detach_here(membership, false);
+		paxos_check_detach_here(membership);
 	else if (task->what == PAXOS_ALL_DETACH)
-		(void) call("paxos_detach_database(true)");
+	{
+		paxos_check_detach_here(membership);
+		paxos_detach_here(false);
+	}
+	else if (task->what == PAXOS_ALL_FORCE_DETACH)
+		paxos_detach_here(true);
 	else if (task->what == PAXOS_ALL_TRUST && membership == PAXOS_FENCED)
 		(void) call("paxos_trust_node(true)");
 	else if (task->what == PAXOS_ALL_RECOVER)

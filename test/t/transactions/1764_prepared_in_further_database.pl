@@ -23,4 +23,20 @@ is($_->sql('SET ROLE reader; TABLE t', @d), 1, 'it is committed on node ' . $_->
 $n1->fails(q{BEGIN; DROP ROLE idle; PREPARE TRANSACTION 'q'}, '0A000', qr/dropped, renamed or revoked/, 'DROP ROLE is not prepared');
 $n2->sql('DROP ROLE idle; DROP DATABASE d; CREATE DATABASE d');
 is($n1->sql('SELECT count(*) FROM pg_prepared_xacts', @d), 0, 'afterwards roles and databases can go');
+
+# ---- one is prepared while the last member detaches the root ----
+$_->kill9 for $n2, $n3;
+$n1->sql('SELECT paxos_recover_from_majority_loss(true)');
+await_in($n1, 'd', 'SELECT count(*) FROM paxos.members', 1);
+$n1->sql('CREATE TABLE t (id int)', @$_) for [], \@d;
+my $reader = $n1->session;
+$reader->query('BEGIN; TABLE t');
+my $detach = $n1->start_sql('SELECT paxos_detach_database()');
+$n1->poll_sql(q{SELECT count(*) FROM pg_locks WHERE relation = 't'::regclass AND NOT granted}, 1);
+$n1->sql(q{BEGIN; INSERT INTO t VALUES (2); PREPARE TRANSACTION 'late'}, @d);
+$reader->close;
+like($n1->finish_sql($detach)->{err}, qr/55000.*"late".*database "d"/s, 'a detachment stops at a transaction that was prepared meanwhile');
+$n1->sql(q{COMMIT PREPARED 'late'}, @d);
+$n1->sql('SELECT paxos_detach_database()');
+is($n1->sql(q{SELECT id, amname FROM t, pg_class c JOIN pg_am a ON a.oid = relam WHERE relname = 't'}, @d), '2|heap', '... and can be repeated after its commit');
 done_testing();
