@@ -165,3 +165,17 @@ paxos_function_symbol(Oid function)
 	ReleaseSysCache(row);
 	return symbol;
 }
+
+/* get_database_oid() needs an index, which a login can use only while global/pg_internal.init exists. */
+Form_pg_database
+paxos_database_at_login(const char *name)
+{
+	Oid index = criticalSharedRelcachesBuilt ? DatabaseNameIndexId : InvalidOid;
+	ScanKeyData key;
+	List *rows;
+
+	ScanKeyInit(&key, Anum_pg_database_datname, BTEqualStrategyNumber, F_NAMEEQ,
+				CStringGetDatum(name));
+	rows = scan(DatabaseRelationId, index, NULL, 1, &key);
+	return rows != NIL ? lfirst_form(list_head(rows)) : NULL;
+}

@@ -9,6 +9,7 @@
 
 #include "access/htup_details.h"
 #include "catalog/objectaddress.h"
+#include "catalog/pg_database.h"
 #include "nodes/pg_list.h"
 #include "utils/snapshot.h"
 
@@ -40,5 +41,8 @@ extern Oid paxos_function_language(Oid function);
 
 /* NULL unless it is written in C, and initdb has not made it. */
 extern char *paxos_function_symbol(Oid function);
+
+/* NULL if there is none.  It works during authentication. */
+extern Form_pg_database paxos_database_at_login(const char *name);
 
 #endif /* PAXOS_BASE_CATALOG_SCAN_H */

@@ -20,11 +20,11 @@
 
 #include "access/xlog.h"
 #include "catalog/pg_authid.h"
-#include "commands/dbcommands.h"
 #include "miscadmin.h"
 #include "storage/ipc.h"
 #include "utils/acl.h"
 
+#include "base/catalog_scan.h"
 #include "base/clusters.h"
 #include "base/own_objects.h"
 #include "base/places.h"
@@ -101,13 +101,6 @@ await_mark(void)
 	}
 }
 
-/* Indexes of shared catalogs can be used during authentication. */
-static bool
-database_exists(const char *name)
-{
-	return OidIsValid(get_database_oid(name, true));
-}
-
 static void
 refuse_unfinished(const char *name)
 {
@@ -132,10 +125,10 @@ check_place(const Port *port, int cluster, int status)
 		return;
 
 	/* A local database that has the name of a replicated one is open to those who can move it away. */
-	if (OidIsValid(role)
-			? !(is_further ? access_of(role) == OPERATES
-						   : superuser_arg(role) && database_exists(port->database_name))
-			: !claims_to_be_ours())
+	if (OidIsValid(role) ? !(is_further ? access_of(role) == OPERATES
+										: superuser_arg(role) &&
+											  paxos_database_at_login(port->database_name) != NULL)
+						 : !claims_to_be_ours())
 		refuse_unfinished(port->database_name);
 }
 

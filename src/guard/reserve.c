@@ -40,24 +40,20 @@
  */
 #include "postgres.h"
 
-#include "access/genam.h"
 #include "access/htup_details.h"
-#include "access/table.h"
 #include "access/xlog.h"
 #include "catalog/pg_auth_members.h"
 #include "catalog/pg_authid.h"
-#include "catalog/pg_database.h"
 #include "libpq/libpq-be.h"
 #include "miscadmin.h"
 #include "postmaster/postmaster.h"
 #include "storage/procarray.h"
 #include "utils/acl.h"
 #include "utils/catcache.h"
-#include "utils/fmgroids.h"
-#include "utils/relcache.h"
 #include "utils/syscache.h"
 
 #include "base/alarm.h"
+#include "base/catalog_scan.h"
 #include "base/clusters.h"
 #include "base/compat.h"
 #include "base/hold_off.h"
@@ -103,35 +99,6 @@ paxos_role_belongs(Oid role, Oid to)
 	}
 	list_free(roles);
 	return found;
-}
-
-/*
- * The database of this session's cluster and its limit of connections, -1: none.
- * No function of PostgreSQL finds a database by its name so early: the indexes of
- * shared catalogs may not be known yet.
- */
-static Oid
-find_database(int *limit)
-{
-	Relation rel = table_open(DatabaseRelationId, AccessShareLock);
-	ScanKeyData key;
-	SysScanDesc scan;
-	HeapTuple tuple;
-	Oid database = InvalidOid;
-
-	ScanKeyInit(&key, Anum_pg_database_datname, BTEqualStrategyNumber, F_NAMEEQ,
-				CStringGetDatum(paxos_database));
-	scan =
-		systable_beginscan(rel, DatabaseNameIndexId, criticalSharedRelcachesBuilt, NULL, 1, &key);
-	tuple = systable_getnext(scan);
-	if (HeapTupleIsValid(tuple))
-	{
-		database = ((Form_pg_database) GETSTRUCT(tuple))->oid;
-		*limit = ((Form_pg_database) GETSTRUCT(tuple))->datconnlimit;
-	}
-	systable_endscan(scan);
-	table_close(rel, AccessShareLock);
-	return database;
 }
 
 /* The same of a role. */
@@ -235,13 +202,13 @@ paxos_reserve_admit(const Port *port)
 
 	if (cluster >= 0)
 	{
-		int limit;
-		Oid database = find_database(&limit);
+		Form_pg_database database = paxos_database_at_login(paxos_database);
 
-		if (OidIsValid(database) && is_node)
-			judge_node(role, database, limit);
-		else if (OidIsValid(database))
-			leave_room_in_database(role, database, limit, paxos_node_connections(cluster, &known));
+		if (database != NULL && is_node)
+			judge_node(role, database->oid, database->datconnlimit);
+		else if (database != NULL)
+			leave_room_in_database(role, database->oid, database->datconnlimit,
+								   paxos_node_connections(cluster, &known));
 	}
 
 	leave_free = for_server + for_nodes + PaxosSuperuserReserved + PaxosRoleReserved;

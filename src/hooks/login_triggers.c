@@ -13,19 +13,14 @@
  */
 #include "postgres.h"
 
-#include "access/genam.h"
-#include "access/htup_details.h"
-#include "access/table.h"
 #include "catalog/pg_authid.h"
-#include "catalog/pg_database.h"
 #include "commands/event_trigger.h"
 #include "miscadmin.h"
 #include "storage/shmem.h"
 #include "utils/acl.h"
-#include "utils/fmgroids.h"
-#include "utils/relcache.h"
 
 #include "base/alarm.h"
+#include "base/catalog_scan.h"
 #include "base/clusters.h"
 #include "base/compat.h"
 #include "base/own_objects.h"
@@ -76,25 +71,12 @@ can_write(void)
 		   paxos_caught_up_in_time(paxos_now_us() + patience) && paxos_try_become_fit();
 }
 
-/* The indexes of shared catalogs may not be known yet. */
 static bool
-has_login_triggers(const char *database)
+has_login_triggers(const char *name)
 {
-	Relation rel = table_open(DatabaseRelationId, AccessShareLock);
-	ScanKeyData key;
-	SysScanDesc scan;
-	HeapTuple tuple;
-	bool has;
+	Form_pg_database database = paxos_database_at_login(name);
 
-	ScanKeyInit(&key, Anum_pg_database_datname, BTEqualStrategyNumber, F_NAMEEQ,
-				CStringGetDatum(database));
-	scan =
-		systable_beginscan(rel, DatabaseNameIndexId, criticalSharedRelcachesBuilt, NULL, 1, &key);
-	tuple = systable_getnext(scan);
-	has = HeapTupleIsValid(tuple) && PaxosHasLoginTriggers((Form_pg_database) GETSTRUCT(tuple));
-	systable_endscan(scan);
-	table_close(rel, AccessShareLock);
-	return has;
+	return database != NULL && PaxosHasLoginTriggers(database);
 }
 
 /* Monitoring wants this very node, and gets in if the triggers need no majority. */

@@ -119,6 +119,8 @@ like($n3->sql(q{SELECT problem FROM paxos.databases WHERE name = 'clash' AND sta
 is($n3->sql("SET ROLE pg_$_->[0]; SELECT problem ~ 'in the way' FROM paxos.$_->[1] WHERE name = 'clash' AND problem IS NOT NULL"),
 	$_->[0] eq 'read_all_stats' ? 't' : 'f', "... whose reason in paxos.$_->[1] needs a privilege: $_->[0]")
   for map { ([ 'read_all_stats', $_ ], [ 'signal_backend', $_ ]) } qw(databases cluster_databases);
+unlink $n3->datadir . '/global/pg_internal.init';
+is($n3->sql('TABLE precious', database => 'clash'), 1, 'a superuser can use it, also as the first to log in after a VACUUM');
 $n1->sql('DROP DATABASE clash');
 $n3->poll_sql(q{SELECT count(*) FROM paxos.alarms WHERE alarm = 'database'}, 0);
 is($n3->sql('TABLE precious', database => 'clash'), 1, 'and is never dropped');
