@@ -15,7 +15,7 @@
 #include <stdint.h>
 #include <stdlib.h>
 #include <sys/mman.h>
-#include <sys/time.h>
+#include <sys/select.h> /* not sys/time.h, whose gettimeofday() varies between versions of libc */
 #include <time.h>
 #include <unistd.h>
 
