@@ -7,6 +7,7 @@
  */
 #include "postgres.h"
 
+#include "access/xact.h"
 #include "access/xlog.h"
 #include "commands/dbcommands.h"
 #include "miscadmin.h"
@@ -49,7 +50,7 @@ static bool
 workers_will_come(void)
 {
 	return IsUnderPostmaster && !IsBinaryUpgrade && !RecoveryInProgress() &&
-		   max_worker_processes > 0 && get_database_oid(paxos_database, true) == MyDatabaseId;
+		   max_worker_processes > 0 && paxos_in_named_database();
 }
 
 void
@@ -57,7 +58,7 @@ paxos_require_started(void)
 {
 	/* Without the lock: a look that comes too early costs one more. */
 	if (*(volatile PaxosMembership *) &paxos_shared->membership != PAXOS_NO_DATABASE ||
-		is_own_worker() || !workers_will_come())
+		is_own_worker() || !IsTransactionState() || !workers_will_come())
 		return;
 
 	/* The script may have locked what the workers read. */
@@ -126,7 +127,7 @@ paxos_require_member(void)
 			paxos_use_note(); /* who asks is about to read or write */
 			return;
 		case PAXOS_NO_DATABASE:
-			if (get_database_oid(paxos_database, true) != MyDatabaseId)
+			if (!paxos_in_named_database())
 				refuse_other_database();
 			refuse_before_start();
 			break;

@@ -22,6 +22,7 @@
 
 #include <time.h>
 
+#include "access/xact.h"
 #include "access/xlog.h"
 #include "commands/dbcommands.h"
 #include "libpq/libpq-be.h"
@@ -236,6 +237,21 @@ paxos_membership_here(void)
 	return membership;
 }
 
+/* By its name, because the workers may not have started yet.  Nobody can rename the database of a client. */
+bool
+paxos_in_cluster_database(void)
+{
+	return MyProcPort != NULL ? strcmp(MyProcPort->database_name, paxos_database) == 0
+							  : paxos_shared->database_oid == MyDatabaseId;
+}
+
+bool
+paxos_in_named_database(void)
+{
+	return IsTransactionState() ? get_database_oid(paxos_database, true) == MyDatabaseId
+								: paxos_in_cluster_database();
+}
+
 /*
  * A server takes sessions before its workers have read who this node is.  That is a matter of a
  * moment, and no error of those who come first.
@@ -249,8 +265,7 @@ paxos_await_membership(void)
 	{
 		PaxosMembership membership = paxos_membership_here();
 
-		if (membership != PAXOS_NO_DATABASE || RecoveryInProgress() ||
-			get_database_oid(paxos_database, true) != MyDatabaseId)
+		if (membership != PAXOS_NO_DATABASE || RecoveryInProgress() || !paxos_in_named_database())
 			return membership;
 		if (begun == 0)
 			begun = paxos_now_us();

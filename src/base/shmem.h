@@ -549,6 +549,12 @@ extern void paxos_require_preload(void);
  */
 extern PaxosMembership paxos_membership_here(void);
 
+/* Is this the cluster's database?  It reads no catalog, so a background worker gets false until the node is loaded. */
+extern bool paxos_in_cluster_database(void);
+
+/* The same, by the catalog if there is a transaction to read it in.  Between a client's requests there is none. */
+extern bool paxos_in_named_database(void);
+
 /* Who this node is; when the server has just started, as soon as its workers have read it, for
  * paxos.statement_timeout at most. */
 extern PaxosMembership paxos_await_membership(void);

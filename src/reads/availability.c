@@ -36,19 +36,11 @@
 
 #define START_POLL_MS 10
 
-/* By its name, because the workers may not have started yet. */
-static bool
-in_cluster_database(void)
-{
-	return MyProcPort != NULL ? strcmp(MyProcPort->database_name, paxos_database) == 0
-							  : paxos_shared->database_oid == MyDatabaseId;
-}
-
 bool
 paxos_serves_client(void)
 {
 	return MyBackendType == B_BACKEND && !IsBinaryUpgrade && !RecoveryInProgress() &&
-		   in_cluster_database() && !paxos_client_is_node();
+		   paxos_in_cluster_database() && !paxos_client_is_node();
 }
 
 static bool
@@ -95,7 +87,7 @@ paxos_try_catch_up(void)
 {
 	px_usec deadline;
 
-	if (!in_cluster_database())
+	if (!paxos_in_cluster_database())
 		return false;
 	deadline = end_of_grace();
 	while (!paxos_witness && paxos_membership_here() == PAXOS_NO_DATABASE &&

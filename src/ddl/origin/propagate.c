@@ -400,13 +400,17 @@ paxos_ddl_propagate(void)
 {
 	px_slot slot;
 	List *unconfirmed;
+	bool can_record;
 
 	if (!committed)
 		return;
 	committed = false;
+
+	/* Before the wait: a node that leaves its cluster meanwhile knows no version. */
+	can_record = paxos_version_in_use() >= PAXOS_VERSION_1_4;
 	slot = paxos_acceptor_look().chosen;
 	unconfirmed = paxos_ddl_await_members(slot, election_timeout_us());
-	if (unconfirmed != NIL && paxos_version_in_use() >= PAXOS_VERSION_1_4)
+	if (unconfirmed != NIL && can_record)
 		record_missed(slot, unconfirmed);
 	list_free(unconfirmed);
 }

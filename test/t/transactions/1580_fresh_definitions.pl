@@ -142,4 +142,25 @@ after_ddl('CREATE TABLE novel AS SELECT 1', 'postgres', [ 'a new table is found'
 
 $cluster->heal;
 $cluster->await_equal;
+$cluster->stop_all;
+
+# ---- the origin ceases to be a member while it waits for the others, which it does outside a transaction ----
+
+$cluster = PaxosCluster->new(conf => "paxos.election_timeout = '3s'\npaxos.transparent_reads = on");
+$origin = $cluster->await_followers;
+($late) = grep { $_ != $origin } $cluster->nodes;
+$admin = $origin->session;
+my ($create, $waiting);
+$late->held_back(sub {
+	$create = $origin->start_sql(q{SET paxos.statement_timeout = '1s'; CREATE TABLE t (id int PRIMARY KEY) USING paxos});
+	$waiting = PaxosCluster::poll('the session waits', sub {
+		$admin->query(q{SELECT pid FROM pg_stat_activity WHERE query LIKE 'CREATE%' AND state = 'idle' AND wait_event_type = 'Extension'});
+	});
+	PaxosCluster::stand_still($waiting, $origin->postmaster_pid);
+	is($admin->query('SET client_min_messages = error; DROP EXTENSION paxos_ext CASCADE'), '', 'the extension goes, and no worker starts');
+	kill 'CONT', $waiting;
+	is($origin->finish_sql($create)->{sqlstate}, '40003', 'DDL that a member has not confirmed does not succeed');
+	kill 'CONT', $origin->postmaster_pid;
+});
+is($admin->query('SELECT 1'), 1, 'and the server stays up');
 done_testing();
