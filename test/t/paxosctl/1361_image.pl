@@ -177,7 +177,7 @@ for writer in 1 2 3; do
 	i=0
 	while [ ! -e /volume/stop ]; do
 		i=$((i + 1))
-		psql -XAtq -c BEGIN -c "INSERT INTO entry VALUES ($writer, $i)" -c 'UPDATE total SET n = n + 1' -c COMMIT -c "\echo written $writer $i" -v ON_ERROR_STOP=1 \
+		psql -XAtq -c BEGIN -c '\echo begun' -c "INSERT INTO entry VALUES ($writer, $i)" -c 'UPDATE total SET n = n + 1' -c COMMIT -c "\echo written $writer $i" -v ON_ERROR_STOP=1 \
 			"host=db$writer,db$((writer % 3 + 1)) password='the password' target_session_attrs=read-write connect_timeout=5" || echo failed
 	done &
 done
@@ -204,7 +204,9 @@ $client->ends;
 note(written() . ' transactions');
 
 # A connection can be turned away before its first statement, but no transaction that has begun may fail.
-is(join('', grep { /ERROR|FATAL/ && !/this node is draining|the database system is/ } split /^/, $client->output), '', 'no transaction has failed');
+my $turned_away = qr/this node is draining|the database system is|due to administrator command/;
+is(join('', grep { /ERROR|FATAL/ && !/$turned_away/ } split /^/, $client->output), '', 'clients are only turned away');
+is(scalar(() = $client->output =~ /begun/g), written(), 'no transaction has failed');
 is(sql($_, 'SELECT count(*), (SELECT n FROM total) FROM entry'), written() . '|' . written(), "$_->{name} has exactly the acknowledged ones") for @three;
 all_work('the cluster runs the new image', @three);
 
