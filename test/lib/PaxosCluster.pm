@@ -975,7 +975,12 @@ sub kill9
 	waitpid($_, WNOHANG) for @pids;
 	# In a container whose first process buries nobody, the dead postmaster stays
 	# visible as a zombie, and would be taken for a living server.
-	unlink $self->datadir . "/postmaster.pid" if -e "/proc/$self->{pid}";
+	if (-e "/proc/$self->{pid}" && open my $f, '<', $self->datadir . '/postmaster.pid')
+	{
+		my ($port, $sockets) = (map { s/\n//r } <$f>)[ 3, 4 ];
+		close $f;
+		unlink $self->datadir . '/postmaster.pid', $sockets ? "$sockets/.s.PGSQL.$port.lock" : ();
+	}
 	$self->{running} = 0;
 	return $t;
 }
