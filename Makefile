@@ -61,13 +61,13 @@ MODULE_big = paxos_ext
 # update for each version since.  CREATE EXTENSION runs them one after the other, so
 # that a new extension is the same as an updated one.
 EXTENSION_SCRIPTS = paxos_ext--1.0.sql paxos_ext--1.0--1.1.sql paxos_ext--1.1--1.2.sql paxos_ext--1.2--1.3.sql \
-	paxos_ext--1.3--1.4.sql
+	paxos_ext--1.3--1.4.sql paxos_ext--1.4--1.5.sql
 
 # make PRETEND_NEXT=1 (or 2): the same code as a version that is yet to come, with
 # the scripts that update to it, for tests of upgrades (scripts/stage makes it in a
 # tree of its own).
 ifdef PRETEND_NEXT
-EXTENSION_SCRIPTS += $(foreach n,$(shell seq 5 $$(expr 4 + $(PRETEND_NEXT))),paxos_ext--1.$(shell expr $(n) - 1)--1.$(n).sql)
+EXTENSION_SCRIPTS += $(foreach n,$(shell seq 6 $$(expr 5 + $(PRETEND_NEXT))),paxos_ext--1.$(shell expr $(n) - 1)--1.$(n).sql)
 src/base/version.o src/base/version.bc: override CPPFLAGS += -DPAXOS_PRETEND_NEXT=$(PRETEND_NEXT)
 src/base/version.o src/base/version.bc: FORCE
 endif
@@ -214,6 +214,8 @@ paxos_ext--1.2--1.3.sql: FORCE
 	$(call join_parts,ALTER EXTENSION paxos_ext UPDATE,src/sql/1.3)
 paxos_ext--1.3--1.4.sql: FORCE
 	$(call join_parts,ALTER EXTENSION paxos_ext UPDATE,src/sql/1.4)
+paxos_ext--1.4--1.5.sql: FORCE
+	$(call join_parts,ALTER EXTENSION paxos_ext UPDATE,src/sql/1.5)
 define join_parts
 	@test -n "$(wildcard $(srcdir)/$(2)/*.sql)" || { echo "no parts in $(srcdir)/$(2)" >&2; exit 1; }
 	@{ printf '%s\n' '\echo Use "$(1)" to load this file. \quit' 'SET LOCAL search_path = pg_catalog, pg_temp;'; \

@@ -54,7 +54,7 @@
 #include "base/version.h"
 
 /* What each version brought stands in protocol.md § 13. */
-#define OWN_VERSION 6
+#define OWN_VERSION 7
 
 /* So long a member not heard yet is waited for, and looked for so often. */
 #define HEARD_WITHIN_US UINT64CONST(5000000)

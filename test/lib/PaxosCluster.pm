@@ -40,12 +40,12 @@ my $name_count = 0;
 our $PATIENCE = 120;
 
 # The protocol version of this build, for tests that call what other nodes call.
-our $PROTOCOL = 6;
+our $PROTOCOL = 7;
 
 # The version of the extension in this build, in the previous release, and with PRETEND_NEXT=1 and 2.
-our $EXTENSION = '1.4';
-our $PREVIOUS_EXTENSION = '1.3';
-our @NEXT_EXTENSIONS = ('1.5', '1.6');
+our $EXTENSION = '1.5';
+our $PREVIOUS_EXTENSION = '1.4';
+our @NEXT_EXTENSIONS = ('1.6', '1.7');
 
 # In place of paxos.alarms, where other members are down or have just come back.
 our $OWN_ALARMS =

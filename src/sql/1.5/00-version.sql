@@ -1,0 +1,2 @@
+-- 00-version.sql
+--    The update from 1.4 to 1.5.  Nodes run it one at a time, each when its library is of 1.5.
