@@ -248,6 +248,23 @@ shmem_startup(void)
 	attach();
 }
 
+/*
+ * Roles, databases, functions, dumps and configuration files can still have these.  PostgreSQL rejects an unknown name with
+ * our prefix, so they stay defined, hidden and without effect.
+ */
+static void
+define_removed_settings(void)
+{
+	static const char *const names[] = {"paxos.advisory_lock_upgrade", "paxos.notify_always",
+										"paxos.table_locks", "paxos.transparent_reads"};
+	static char *values[lengthof(names)];
+
+	for (int i = 0; i < lengthof(names); i++)
+		DefineCustomStringVariable(names[i], "Has been removed, and has no effect.", NULL,
+								   &values[i], "", PGC_USERSET, GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE,
+								   NULL, NULL, NULL);
+}
+
 static void
 define_settings(void)
 {
@@ -391,7 +408,8 @@ define_settings(void)
 		"\"local\": what this node has applied; \"session\": at least what paxos.session_token says; "
 		"\"bounded\": what was acknowledged anywhere paxos.max_staleness ago; \"linearizable\": what was "
 		"acknowledged anywhere.",
-		&paxos_read_consistency, PAXOS_READ_LOCAL, read_options, PGC_USERSET, 0, NULL, NULL, NULL);
+		&paxos_read_consistency, PAXOS_READ_LINEARIZABLE, read_options, PGC_USERSET, 0,
+		paxos_check_read_consistency, paxos_assign_read_consistency, NULL);
 	DefineCustomIntVariable("paxos.max_staleness",
 							"Maximum staleness of reads with paxos.read_consistency = bounded.",
 							"Measured when the statement begins.", &paxos_max_staleness_ms, 1000, 0,
@@ -411,7 +429,7 @@ define_settings(void)
 		"Whether this node asks for read leases, under which linearizable reads need no message.",
 		"Safe only if no clock runs a fifth faster than another.  With \"always\", commits wait for "
 		"this node even if it is distant.",
-		&paxos_lease_reads, PX_LEASE_NONE, lease_options, PGC_SIGHUP, 0, NULL, NULL, NULL);
+		&paxos_lease_reads, PX_LEASE_IF_NEAR, lease_options, PGC_SIGHUP, 0, NULL, NULL, NULL);
 	DefineCustomIntVariable(
 		"paxos.yield_timeout",
 		"Time after which a session that blocks replication is terminated instead of canceled.",
@@ -437,29 +455,21 @@ define_settings(void)
 		&paxos_ddl_scope, PAXOS_DDL_TABLES, ddl_options, PGC_USERSET, 0, NULL, NULL, NULL);
 
 	DefineCustomEnumVariable(
-		"paxos.row_locks", "Where row locks on consensus tables make other transactions wait.",
+		"paxos.row_locks",
+		"Where row and table locks on consensus tables make other transactions wait.",
 		"\"cluster\": on all nodes; \"local\": on this node, and conflicts between nodes fail.",
-		&paxos_row_locks, PAXOS_LOCKS_LOCAL, lock_scope_options, PGC_USERSET, 0, NULL, NULL, NULL);
-	DefineCustomEnumVariable(
-		"paxos.table_locks", "Where DDL, TRUNCATE and LOCK TABLE wait for other transactions.",
-		"\"cluster\": on all nodes; \"local\": on this node, and others are canceled.",
-		&paxos_table_locks, PAXOS_LOCKS_LOCAL, lock_scope_options, PGC_USERSET, 0, NULL, NULL,
+		&paxos_row_locks, PAXOS_LOCKS_CLUSTER, lock_scope_options, PGC_USERSET, 0, NULL, NULL,
 		NULL);
 	DefineCustomEnumVariable(
 		"paxos.sequences", "How nodes share the numbers of a replicated sequence.",
 		"\"ordered\": all draw from one counter; \"interleaved\": each counts in steps of 32.",
-		&paxos_sequences, PAXOS_SEQUENCES_INTERLEAVED, sequence_options, PGC_USERSET, 0, NULL, NULL,
+		&paxos_sequences, PAXOS_SEQUENCES_ORDERED, sequence_options, PGC_USERSET, 0, NULL, NULL,
 		NULL);
 
-	DefineCustomBoolVariable(
-		"paxos.transparent_reads", "Makes linearizable reads behave like reads on one server.",
-		"They then also cover names, constraints and transaction snapshots, and wait at most once "
-		"for each statement of the client.",
-		&paxos_transparent_reads, false, PGC_USERSET, 0, NULL, NULL, NULL);
 	DefineCustomBoolVariable("paxos.report_read_only",
 							 "Tells clients that a node which cannot write is read-only.",
 							 "A client that has a list of hosts then passes over the node.",
-							 &paxos_report_read_only, false, PGC_USERSET, 0, NULL, NULL, NULL);
+							 &paxos_report_read_only, true, PGC_USERSET, 0, NULL, NULL, NULL);
 	DefineCustomBoolVariable(
 		PAXOS_CLOSED_SETTING, "Whether this server refuses the clients of the database.",
 		"It is set for a replicated database unless this server is a member that has the data.",
@@ -490,11 +500,6 @@ define_settings(void)
 		"paxos.advisory_locks", "Scope of pg_advisory_lock() and related functions.",
 		"\"cluster\": sessions on all nodes; \"local\": those on this node.", &paxos_advisory_locks,
 		PAXOS_ADVISORY_CLUSTER, advisory_options, PGC_USERSET, 0, NULL, NULL, NULL);
-	DefineCustomBoolVariable("paxos.advisory_lock_upgrade",
-							 "Allows a session that holds a shared advisory lock to acquire it "
-							 "exclusively.",
-							 "If off, that is an error for a cluster-wide lock.",
-							 &paxos_advisory_lock_upgrade, false, PGC_USERSET, 0, NULL, NULL, NULL);
 	DefineCustomStringVariable(
 		"paxos.connection_lock",
 		"A connection takes the advisory lock of this name before its first statement.",
@@ -514,17 +519,9 @@ define_settings(void)
 		"It leads only while no other can.  When it is turned off the tables are copied from another "
 		"member.  It may have a value for each database: \"shop=on\".",
 		&paxos_witnesses, "off", PGC_POSTMASTER, 0, paxos_check_witness, NULL, paxos_show_witness);
-	DefineCustomBoolVariable(
-		"paxos.notify",
-		"Whether notifications of transactions that change consensus tables are delivered on "
-		"all nodes.",
-		"The value at NOTIFY or pg_notify() applies.", &paxos_notify, true, PGC_USERSET, 0, NULL,
-		NULL, NULL);
-	DefineCustomBoolVariable(
-		"paxos.notify_always",
-		"Whether notifications of transactions that change no table are delivered on all nodes.",
-		"The value at commit applies.", &paxos_notify_always, false, PGC_USERSET, 0, NULL, NULL,
-		NULL);
+	DefineCustomBoolVariable("paxos.notify", "Whether notifications are delivered on all nodes.",
+							 "The value at NOTIFY or pg_notify() applies.", &paxos_notify, true,
+							 PGC_USERSET, 0, NULL, NULL, NULL);
 
 	DefineCustomIntVariable(
 		"paxos.databases_led",
@@ -534,6 +531,7 @@ define_settings(void)
 		GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE, NULL, NULL,
 		paxos_show_databases_led);
 
+	define_removed_settings();
 	MarkGUCPrefixReserved("paxos");
 }
 

@@ -3,7 +3,7 @@
  *	  Errors for who asks for something that this server cannot do: it is no member, or not yet, or the
  *	  library is not preloaded.  And the same as a question.
  *
- * No state.
+ * State: whether this process is a user's session.
  */
 #include "postgres.h"
 
@@ -24,6 +24,7 @@
 #include "base/trial.h"
 
 void (*paxos_no_member_hook)(void) = NULL;
+bool paxos_is_user_session = false;
 
 static void
 refuse_before_start(void)
@@ -179,6 +180,18 @@ paxos_require_tables(void)
 						errhint("Connect to another member.")));
 }
 
+/* Without the lock, because every statement asks. */
+bool
+paxos_session_uses_cluster(void)
+{
+	PaxosMembership membership;
+
+	if (!paxos_is_user_session)
+		return false;
+	membership = *(volatile PaxosMembership *) &paxos_shared->membership;
+	return membership != PAXOS_NO_EXTENSION && membership != PAXOS_NO_CLUSTER;
+}
+
 bool
 paxos_row_locks_wanted(void)
 {
@@ -189,6 +202,6 @@ paxos_row_locks_wanted(void)
 bool
 paxos_locks_tables_everywhere(void)
 {
-	return paxos_table_locks == PAXOS_LOCKS_CLUSTER && paxos_shared != NULL && !paxos_witness &&
+	return paxos_row_locks == PAXOS_LOCKS_CLUSTER && paxos_shared != NULL && !paxos_witness &&
 		   !RecoveryInProgress() && paxos_member_here();
 }

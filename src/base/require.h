@@ -30,10 +30,16 @@ extern void paxos_require_tables(void);
 /* Called before paxos_require_member() fails.  It can raise an error of its own. */
 extern void (*paxos_no_member_hook)(void);
 
+/* Set once in each transaction (hooks/user_session.c). */
+extern bool paxos_is_user_session;
+
+/* Does this process run users' statements on a server that is, or has been, part of a cluster? */
+extern bool paxos_session_uses_cluster(void);
+
 /* Does this session lock rows across nodes now? */
 extern bool paxos_row_locks_wanted(void);
 
-/* Does paxos.table_locks ask for locks on all nodes, and can this session take them? */
+/* Does it lock tables on all nodes? */
 extern bool paxos_locks_tables_everywhere(void);
 
 #endif /* PAXOS_BASE_REQUIRE_H */

@@ -31,9 +31,8 @@ int paxos_log_retention_kb = 512 * 1024;
 int paxos_log_hold_mb = 16 * 1024;
 int paxos_change_hold_mb = 4 * 1024;
 int paxos_trace_level = PAXOS_TRACE_OFF;
-int paxos_row_locks = PAXOS_LOCKS_LOCAL;
-int paxos_table_locks = PAXOS_LOCKS_LOCAL;
-int paxos_sequences = PAXOS_SEQUENCES_INTERLEAVED;
+int paxos_row_locks = PAXOS_LOCKS_CLUSTER;
+int paxos_sequences = PAXOS_SEQUENCES_ORDERED;
 bool paxos_direct_calls = true;
 bool paxos_apply_ahead = true;
 bool paxos_early_learning = true;
@@ -52,9 +51,7 @@ int paxos_local_writes = PAXOS_LOCAL_REFUSE;
 int paxos_compression = PAXOS_COMPRESSION_LZ4;
 bool paxos_notify = true;
 char *paxos_fence = "";
-bool paxos_notify_always = false;
-bool paxos_transparent_reads = false;
-bool paxos_report_read_only = false;
+bool paxos_report_read_only = true;
 
 /*
  * A violated fact of the core means that consensus would be lost if we went on.

@@ -56,9 +56,7 @@ extern bool paxos_witness;             /* of this process's cluster: votes, and 
 extern int paxos_session_loss;         /* PaxosSessionLoss */
 extern int paxos_statement_timeout_ms; /* 5000; 0: wait for ever */
 extern bool paxos_notify;              /* on: NOTIFY is heard on all nodes */
-extern bool paxos_notify_always;       /* off; even if no consensus table is changed */
-extern bool paxos_transparent_reads;   /* off; reads/transparent_read.c */
-extern bool paxos_report_read_only;    /* off; reads/read_only_report.c */
+extern bool paxos_report_read_only;    /* on; reads/read_only_report.c */
 extern int paxos_local_writes;         /* PaxosLocalWrites, writeset/capture.h */
 
 typedef enum PaxosTrace
@@ -87,7 +85,7 @@ typedef enum PaxosDdlScope
 
 extern int paxos_ddl_scope;
 
-/* paxos.row_locks and paxos.table_locks: on which nodes a lock makes other transactions wait */
+/* paxos.row_locks: on which nodes a row or table lock makes other transactions wait */
 typedef enum PaxosLockScope
 {
 	PAXOS_LOCKS_LOCAL,
@@ -95,7 +93,6 @@ typedef enum PaxosLockScope
 } PaxosLockScope;
 
 extern int paxos_row_locks;
-extern int paxos_table_locks;
 
 /* paxos.sequences */
 typedef enum PaxosSequenceMode

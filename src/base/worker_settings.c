@@ -107,12 +107,9 @@ static const Setting settings[] = {
 	 ""}, /* too late for the first statement: see there */
 	{"paxos.ddl", WORKERS | GIVEN, "tables"},
 	{"paxos.row_locks", WORKERS | GIVEN, "local"},
-	{"paxos.table_locks", WORKERS | GIVEN, "local"},
-	{"paxos.transparent_reads", WORKERS | GIVEN, "off"},
 	{"paxos.sequences", WORKERS | GIVEN, "interleaved"},
 	{"paxos.report_read_only", AS_IT_IS, "nodes do not ask"},
 	{"paxos.closed", AS_IT_IS, "it admits workers and nodes"},
-	{"paxos.advisory_lock_upgrade", AS_IT_IS, "for users' triggers"},
 	{"paxos.fence", WORKERS | GIVEN, ""},
 	{"paxos.session_token", WORKERS | GIVEN, ""},
 	{"paxos.statement_timeout", AS_IT_IS, "workers set their own; peers have a minimum"},
@@ -125,7 +122,6 @@ static const Setting settings[] = {
 	{"paxos.advisory_locks", AS_IT_IS, "for users' triggers"},
 	{"paxos.local_writes", AS_IT_IS, "for users' triggers"},
 	{"paxos.notify", AS_IT_IS, "for users' triggers"},
-	{"paxos.notify_always", AS_IT_IS, "for users' triggers"},
 	{"paxos.session_loss", AS_IT_IS, "for users' triggers"},
 	{"paxos.session_ttl", AS_IT_IS, "the keeper's patience; for users' triggers"},
 

@@ -363,18 +363,6 @@ add_step(const PaxosDdlOp *op)
 						errhint("The call might succeed if retried.")));
 }
 
-/* The client is answered when the other members have the new defaults, as after DDL in a replicated database. */
-static void
-propagate_at_commit(void)
-{
-	int nest_level = NewGUCNestLevel();
-
-	(void) set_config_option("paxos.transparent_reads", "on", PGC_USERSET, PGC_S_SESSION,
-							 GUC_ACTION_SAVE, true, ERROR, false);
-	paxos_ddl_note_issued();
-	AtEOXact_GUC(true, nest_level);
-}
-
 /* Returns the rows of the tables that the conversion will empty (convert/apply.c). */
 static List *
 save_unlogged(const PaxosConversion *conversion)
@@ -455,7 +443,7 @@ convert(PaxosConversion *conversion)
 		paxos_index_entry_check_table(lfirst_oid(lc));
 	restore_unlogged(unlogged);
 
-	propagate_at_commit();
+	paxos_ddl_note_issued();
 	old = MemoryContextSwitchTo(TopTransactionContext);
 	for_witnesses = paxos_command_encode(&turn_on, &for_witnesses_len);
 	MemoryContextSwitchTo(old);
@@ -488,7 +476,7 @@ paxos_convert_database(void)
 		reject_obstacles(check(&conversion));
 
 	/* This asks the members how far they have counted, and so cannot be a step. */
-	paxos_sequences_set_mode(true);
+	paxos_sequences_make_ordered();
 	convert(&conversion);
 	return true;
 }

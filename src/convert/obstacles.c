@@ -916,11 +916,12 @@ paxos_sql_check_conversion(PG_FUNCTION_ARGS)
 static void
 set_replicated_defaults(void)
 {
-	static const char *const settings[][2] = {
-		{"paxos.ddl", "database"},        {"paxos.sequences", "ordered"},
-		{"paxos.row_locks", "local"},     {"paxos.table_locks", "local"},
-		{"client_min_messages", "error"}, {"paxos.parallel_apply_threshold", "-1"},
-		{"quote_all_identifiers", "off"}};
+	static const char *const settings[][2] = {{"paxos.ddl", "database"},
+											  {"paxos.sequences", "ordered"},
+											  {"paxos.row_locks", "local"},
+											  {"client_min_messages", "error"},
+											  {"paxos.parallel_apply_threshold", "-1"},
+											  {"quote_all_identifiers", "off"}};
 
 	for (int i = 0; i < lengthof(settings); i++)
 		(void) set_config_option(settings[i][0], settings[i][1], PGC_SUSET, PGC_S_SESSION,

@@ -4,9 +4,9 @@
  *
  * A database that has local objects is converted by convert/convert.c.  Otherwise, turning replication on or off
  * sends one command (replicated/database.c), and waits until the other members
- * have applied it, so that a client which goes to one of them next finds the new defaults.  Both can
- * be repeated, for example after an unknown outcome.  Neither converts a table, but both change the
- * mode of all replicated sequences.  The first also sends this node's roles (roles/origin.c).
+ * have applied it, so that a client which goes to one of them next finds the new default.  Both can
+ * be repeated, for example after an unknown outcome.  Neither converts a table.  The first also makes
+ * all replicated sequences ordered, and sends this node's roles (roles/origin.c).
  *
  * No state.
  */
@@ -159,8 +159,10 @@ set_replicated(bool replicated, PaxosCommand command)
 	if (result.failed)
 		paxos_result_raise(&result);
 	if (replicated)
+	{
 		replicate_roles();
-	paxos_sequences_set_mode(replicated);
+		paxos_sequences_make_ordered();
+	}
 	slot = Max(slot, paxos_applied_here());
 	foreach (lc, paxos_ddl_await_members(slot, (px_usec) paxos_connect_timeout_ms * 1000))
 		ereport(WARNING,
@@ -183,8 +185,8 @@ is_of_caller(VirtualTransactionId transaction)
 }
 
 /*
- * A transaction keeps the defaults that it began with (hooks/database_defaults.c).  One that is older than
- * paxos_replicate_database() takes no cluster-wide locks, and could make a later one fail with 40001.  So that
+ * A transaction keeps the paxos.ddl that it began with (hooks/database_defaults.c).  One that is older than
+ * paxos_replicate_database() would still create local objects.  So that
  * function waits for them, as CREATE INDEX CONCURRENTLY does.  The wait has a limit, because the change has
  * already taken effect.
  */
@@ -222,8 +224,7 @@ await_open_transactions(void)
 	if (!await_here() || !paxos_ddl_all_answer_true("await_transactions"))
 		ereport(WARNING,
 				(errmsg("transactions that began before this call are still open"),
-				 errdetail("They take no locks on other nodes.  Until they end, they and the "
-						   "transactions that conflict with them can fail with SQLSTATE 40001."),
+				 errdetail("Tables and other objects that they create are not replicated."),
 				 errhint("To wait for them again, repeat the call.")));
 }
 

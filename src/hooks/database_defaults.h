@@ -1,6 +1,6 @@
 /*
  * database_defaults.h
- *	  The defaults of settings in a replicated database (hooks/database_defaults.c).
+ *	  The default of paxos.ddl in a replicated database (hooks/database_defaults.c).
  */
 #ifndef PAXOS_HOOKS_DATABASE_DEFAULTS_H
 #define PAXOS_HOOKS_DATABASE_DEFAULTS_H

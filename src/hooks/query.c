@@ -28,7 +28,7 @@
 #include "hooks/generated_columns.h"
 #include "hooks/query.h"
 #include "hooks/row_digest.h"
-#include "base/settings.h"
+#include "base/require.h"
 #include "session/missed_ddl.h"
 #include "row_locks/access_method.h"
 #include "row_locks/locking_clause.h"
@@ -101,7 +101,7 @@ refuse_expanded_calls(Query *query)
 void
 paxos_query_analyze(ParseState *state, Query *query)
 {
-	if (paxos_transparent_reads)
+	if (paxos_session_uses_cluster())
 		paxos_plan_begin();
 
 	/* Statements that hold a query have had it analyzed with them. */

@@ -12,7 +12,7 @@
  * client would otherwise find them in the catalogs.
  *
  * From its slot on, the index constrains writes.  The command therefore needs the table to itself for a moment, like
- * any CREATE INDEX.  With paxos.table_locks = cluster it asks for that lock again and again, each time briefly, so that
+ * any CREATE INDEX.  With paxos.row_locks = cluster it asks for that lock again and again, each time briefly, so that
  * a long transaction delays the statement but no other writer.
  *
  * State: how long the current request for that lock may wait.

@@ -105,7 +105,7 @@ plan_stands(PaxosCommandResult *result)
 static bool
 plan_may_stand(PaxosCommand *command, PaxosCommandResult *result)
 {
-	if (!paxos_transparent_reads || !paxos_kind_is_keyed(command->kind))
+	if (!paxos_session_uses_cluster() || !paxos_kind_is_keyed(command->kind))
 		return true;
 	paxos_plan_begin();
 	if (!paxos_plan_is_in_doubt(&command->as_of))

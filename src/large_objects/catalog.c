@@ -36,6 +36,7 @@
 #include "base/settings.h"
 #include "base/stand_aside.h"
 #include "large_objects/catalog.h"
+#include "replicated/database.h"
 #include "session/yield.h"
 #include "tables/table.h"
 
@@ -100,6 +101,14 @@ find_entry(Relation rel, Oid object, ItemPointer place)
 		*place = tuple->t_self;
 	systable_endscan(scan);
 	return HeapTupleIsValid(tuple);
+}
+
+/* Objects stay replicated after paxos_unreplicate_database(). */
+bool
+paxos_large_objects_may_be_replicated(void)
+{
+	return paxos_database_replicated() ||
+		   OidIsValid(paxos_large_object_next(InvalidOid, SnapshotSelf));
 }
 
 bool

@@ -18,6 +18,9 @@
 /* Of its row in pg_largeobject_metadata. */
 extern PaxosCatalogKey paxos_key_of_large_object(Oid object);
 
+/* False if all large objects are local, and new ones will be. */
+extern bool paxos_large_objects_may_be_replicated(void);
+
 extern bool paxos_large_object_is_replicated(Oid object);
 extern void paxos_large_object_enter(Oid object);
 extern void paxos_large_object_forget(Oid object);

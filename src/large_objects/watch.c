@@ -210,7 +210,7 @@ watch(void)
 static void
 catch_up(void)
 {
-	if (!paxos_member_here())
+	if (!paxos_large_objects_may_be_replicated() || !paxos_member_here())
 		return;
 	if (CurrentMemoryContext == MessageContext && ActivePortal == NULL &&
 		debug_query_string == NULL && ActiveSnapshotSet())

@@ -75,7 +75,6 @@
 PG_FUNCTION_INFO_V1(paxos_advisory);
 
 int paxos_advisory_locks = PAXOS_ADVISORY_CLUSTER;
-bool paxos_advisory_lock_upgrade = false;
 
 /* The fourth field of the tag, as PostgreSQL has it. */
 #define BY_BIGINT 1
@@ -506,18 +505,6 @@ upgrade_place(const LOCKTAG *tag, const char *name, const Function *f, px_usec d
 	return NOT_AVAILABLE;
 }
 
-static void
-check_upgrade_allowed(void)
-{
-	if (!paxos_advisory_lock_upgrade)
-		ereport(
-			ERROR,
-			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-			 errmsg("a shared advisory lock of the whole cluster cannot become an "
-					"exclusive one"),
-			 errhint("Set paxos.advisory_lock_upgrade to on, or release the shared lock first.")));
-}
-
 /* PostgreSQL's lock, and then the cluster's unless that is 'held' in a sufficient mode. */
 static Outcome
 take_both(const LOCKTAG *tag, char *name, const Function *f, LOCKMODE held, px_usec deadline)
@@ -552,8 +539,6 @@ take(const LOCKTAG *tag, char *name, const Function *f)
 	if (find_taken(tag) != NULL && mode_held(find_taken(tag)) == NoLock)
 		settle(!IsTransactionBlock());
 	held = mode_held(find_taken(tag));
-	if (held == ShareLock && f->mode == ExclusiveLock)
-		check_upgrade_allowed();
 	if (held < f->mode && IsInParallelMode())
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("an advisory lock of the whole cluster cannot be taken in a "

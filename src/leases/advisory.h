@@ -15,7 +15,6 @@ typedef enum PaxosAdvisoryLocks
 } PaxosAdvisoryLocks;
 
 extern int paxos_advisory_locks;
-extern bool paxos_advisory_lock_upgrade;
 
 /* A call of pg_advisory_lock() or one of its kin becomes one of ours; any other stays. */
 extern void paxos_advisory_replace(FuncExpr *call);

@@ -125,7 +125,8 @@ paxos_notified(const char *channel, const char *payload)
 void
 paxos_notified_alone(bool *needs_set)
 {
-	*needs_set |= paxos_notify_always && n_said > 0 && !paxos_witness && paxos_member_here();
+	*needs_set |=
+		n_said > 0 && paxos_session_uses_cluster() && !paxos_witness && paxos_member_here();
 }
 
 bool

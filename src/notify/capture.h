@@ -15,7 +15,7 @@ extern void paxos_notified(const char *channel, const char *payload);
 /* Adds to the write set all that has not been rolled back, in its order and each once. */
 extern void paxos_notified_put(PaxosPartRows *rows);
 
-/* Does paxos.notify_always ask that they are proposed, even without a change of a consensus table? */
+/* They are proposed even without a change of a consensus table. */
 extern void paxos_notified_alone(bool *needs_set);
 
 /*

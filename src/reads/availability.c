@@ -50,12 +50,6 @@ is_member_with_tables(void)
 }
 
 bool
-paxos_lacks_extension(void)
-{
-	return paxos_membership_here() == PAXOS_NO_EXTENSION;
-}
-
-bool
 paxos_looks_available(void)
 {
 	return is_member_with_tables() && !paxos_ddl_may_be_missing();

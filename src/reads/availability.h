@@ -9,9 +9,6 @@
 /* Is this a client's session in a database that paxos.database names, on a primary? */
 extern bool paxos_serves_client(void);
 
-/* Have the workers found the database without it?  Needs no transaction. */
-extern bool paxos_lacks_extension(void);
-
 /* Is this node a member with tables, and up to date by its own knowledge?  Does not wait. */
 extern bool paxos_looks_available(void);
 

@@ -1,6 +1,6 @@
 /*
  * definitions.c
- *	  With paxos.transparent_reads, statements see all DDL that has returned before they began.
+ *	  Statements see all DDL that has returned before they began.
  *
  * Owns: which statements wait for that, and what happens to an outdated plan.  session/missed_ddl.c tells whether a plan is
  * outdated.  Keyed operations ask there when they are sent (keyed/submit.c).
@@ -9,7 +9,8 @@
  *		a write, and a read with an older snapshot	wait only if the node knows of DDL that it may lack;
  *													otherwise a write is checked when it commits
  *		a query of replicated functions or views	waits unless the node has no leader
- *		DDL, DO, CALL, a query of the catalogs		wait unless the node is unavailable
+ *		DDL, DO, CALL, a query of the catalogs		wait unless the node is unavailable; DO and local procedures
+ *													only in a replicated database
  *
  * The last two exceptions keep monitoring and repair working.  Privileges are not part of a plan: PostgreSQL checks them when
  * the executor starts, which is after the wait.
@@ -51,6 +52,7 @@
 #include "base/trial.h"
 #include "reads/definitions.h"
 #include "reads/transparent_read.h"
+#include "replicated/database.h"
 #include "session/missed_ddl.h"
 #include "tables/object.h"
 #include "tables/table.h"
@@ -70,7 +72,7 @@ message_is_confirmed(void)
 static bool
 stands_aside(void)
 {
-	return !paxos_transparent_reads || message_is_confirmed() || paxos_read_as_it_is ||
+	return !paxos_session_uses_cluster() || message_is_confirmed() || paxos_read_as_it_is ||
 		   paxos_trying || paxos_runs_replicated_ddl() || IsBinaryUpgrade || IsParallelWorker() ||
 		   paxos_in_own_script();
 }
@@ -242,8 +244,11 @@ waits_in_advance(Node *statement)
 {
 	if (IsA(statement, CreateStmt))
 		return ((const CreateStmt *) statement)->relation->relpersistence != RELPERSISTENCE_TEMP;
-	if (IsA(statement, DoStmt) || IsA(statement, CallStmt))
-		return true;
+	if (IsA(statement, DoStmt))
+		return paxos_database_replicated();
+	if (IsA(statement, CallStmt))
+		return paxos_database_replicated() ||
+			   is_replicated_function(((const CallStmt *) statement)->funcexpr->funcid);
 	return !IsA(statement, CreateTableAsStmt) && !IsA(statement, ExplainStmt) &&
 		   !IsA(statement, PrepareStmt) && !IsA(statement, ExecuteStmt) &&
 		   GetCommandLogLevel(statement) == LOGSTMT_DDL;

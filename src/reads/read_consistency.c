@@ -54,7 +54,7 @@
  * log brings a change of the table's definition meanwhile the learner ends the wait: 40001
  * (session/yield.c).
  *
- * All this describes paxos.transparent_reads = off.  With it on, a linearizable read differs as follows:
+ * A linearizable read, which is the default, differs as follows:
  *
  * - Some waits come before the statement is parsed, and a client's statement waits once at most
  *   (reads/transparent_read.c).  One that locks a row by its key may not wait at all (reads/point_read.c).
@@ -65,6 +65,9 @@
  *   happens only if the caller reads no consensus table.  A transaction whose snapshot is too old, because
  *   the node was unavailable when it was taken, gets 40001.
  * - On a node that is unavailable, the catalogs are read as they are.
+ * - If only some tables are replicated, a query of local ones does not depend on the cluster for calling a function.
+ *
+ * Where there is no cluster to ask, as on a physical standby, the default means "local".
  *
  * State: per transaction (what has been waited for), gone at its end.
  */
@@ -93,6 +96,7 @@
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "base/trial.h"
+#include "large_objects/catalog.h"
 #include "leases/fence.h"
 #include "net/connection.h"
 #include "reads/definitions.h"
@@ -100,18 +104,21 @@
 #include "reads/read_consistency.h"
 #include "reads/read_snapshot.h"
 #include "reads/transparent_read.h"
+#include "replicated/database.h"
 #include "replicated/watermark.h"
 #include "session/missed_ddl.h"
 #include "session/wait.h"
 #include "tables/table.h"
 #include "writeset/calls.h"
+#include "writeset/function_reach.h"
 
 PG_FUNCTION_INFO_V1(paxos_session_token_now);
 
-int paxos_read_consistency = PAXOS_READ_LOCAL;
+int paxos_read_consistency = PAXOS_READ_LINEARIZABLE;
 int paxos_max_staleness_ms = 1000;
 char *paxos_session_token = NULL;
 
+static bool level_is_default = true;
 static PaxosToken token = {0, 0};
 
 /* A transaction with one snapshot: what BEGIN has waited for, and what the snapshot
@@ -123,6 +130,37 @@ static px_slot block_shows = 0;
 
 /* The snapshot of the query that runs now. */
 static Snapshot running = InvalidSnapshot;
+
+/* ------------------------------------------------------------------
+ * The level
+ * ------------------------------------------------------------------
+ */
+
+bool
+paxos_check_read_consistency(int *newval, void **extra, GucSource source)
+{
+	bool *is_default = PaxosGucAlloc(sizeof(bool));
+
+	if (is_default == NULL)
+		return false;
+	*is_default = source == PGC_S_DEFAULT;
+	*extra = is_default;
+	return true;
+}
+
+void
+paxos_assign_read_consistency(int newval, void *extra)
+{
+	level_is_default = *(bool *) extra;
+}
+
+/* A level that somebody has set is never lowered: the read fails instead. */
+static int
+level(void)
+{
+	return level_is_default && !paxos_session_uses_cluster() ? PAXOS_READ_LOCAL
+															 : paxos_read_consistency;
+}
 
 /* ------------------------------------------------------------------
  * The token
@@ -227,14 +265,14 @@ paxos_session_token_now(PG_FUNCTION_ARGS)
 static PaxosWaited
 wanted(void)
 {
-	PaxosWaited w = {paxos_read_consistency, paxos_max_staleness_ms, {0, 0}, paxos_fence_unseen()};
+	PaxosWaited w = {level(), paxos_max_staleness_ms, {0, 0}, paxos_fence_unseen()};
 
 	if (w.level != PAXOS_READ_LOCAL)
 		w.token = token;
 	return w;
 }
 
-/* Is the read index all that there is to wait for, in the manner of paxos.transparent_reads? */
+/* Is the read index all that there is to wait for, as for any linearizable read? */
 static bool
 reads_are_only_transparent(void)
 {
@@ -321,9 +359,9 @@ is_exempt_key_check(void)
 static bool
 stand_aside(void)
 {
-	return (paxos_read_consistency == PAXOS_READ_LOCAL && paxos_fence_unseen() == 0) ||
-		   paxos_read_as_it_is || paxos_runs_replicated_ddl() || IsBinaryUpgrade ||
-		   IsParallelWorker() || is_exempt_key_check() || paxos_in_own_script();
+	return (level() == PAXOS_READ_LOCAL && paxos_fence_unseen() == 0) || paxos_read_as_it_is ||
+		   paxos_runs_replicated_ddl() || IsBinaryUpgrade || IsParallelWorker() ||
+		   is_exempt_key_check() || paxos_in_own_script();
 }
 
 void
@@ -359,6 +397,34 @@ insert_must_wait(Oid relid)
 }
 
 static bool
+is_any_function(Oid function)
+{
+	return true;
+}
+
+/*
+ * A function that reads a consensus table waits by itself, except in a parallel worker.  Its caller waits so that both have
+ * the same snapshot.  A query of local tables does that only if the node is available (may_want_to_wait()).
+ */
+static bool
+must_wait_for_functions(const PlannedStmt *stmt)
+{
+	if (paxos_calls_large_object_lookup(stmt) && paxos_large_objects_may_be_replicated())
+		return true;
+	if (!paxos_calls_reader(stmt))
+		return false;
+	return !paxos_reads_are_transparent() || paxos_database_replicated() ||
+		   (stmt->parallelModeNeeded && paxos_calls_reading_body(stmt, is_any_function));
+}
+
+static bool
+may_want_to_wait(const PlannedStmt *stmt)
+{
+	return paxos_reads_definitions(stmt) ||
+		   (!is_keyed(stmt) && paxos_calls_reading_body(stmt, paxos_function_reaches_consensus));
+}
+
+static bool
 must_wait(const PlannedStmt *stmt)
 {
 	int only_written = 0;
@@ -382,7 +448,7 @@ must_wait(const PlannedStmt *stmt)
 			(i != only_written || insert_must_wait(rte->relid)))
 			return true;
 	}
-	return paxos_calls_reader(stmt);
+	return must_wait_for_functions(stmt);
 }
 
 static bool
@@ -531,9 +597,8 @@ wait_before_start(QueryDesc *query)
 		paxos_definitions_confirm(query);
 	else
 		paxos_definitions_check(query, waits && paxos_reads_are_transparent());
-	if (!waits && !paxos_trying && can_be_fresh(query) &&
-		paxos_reads_definitions(query->plannedstmt) && paxos_member_here() &&
-		(!paxos_reads_are_transparent() || paxos_statement_try_read_index()))
+	if (!waits && !paxos_trying && can_be_fresh(query) && may_want_to_wait(query->plannedstmt) &&
+		paxos_member_here() && (!paxos_reads_are_transparent() || paxos_statement_try_read_index()))
 	{
 		freshen(query);
 		waits = true;
@@ -561,11 +626,11 @@ paxos_read_start(PaxosExecutorCall *e)
 				paxos_refuse_on_witness(rte->relid);
 		}
 	}
-	if (runs && paxos_transparent_reads)
+	if (runs && paxos_session_uses_cluster())
 		paxos_plan_begin();
 	if (runs && !stand_aside())
 		deferred = wait_before_start(e->query);
-	else if (runs && paxos_transparent_reads)
+	else if (runs && paxos_session_uses_cluster())
 		paxos_definitions_check(e->query, false);
 	paxos_read_within(e);
 	if (deferred)

@@ -13,6 +13,10 @@ extern int paxos_read_consistency; /* paxos.read_consistency */
 extern int paxos_max_staleness_ms; /* paxos.max_staleness */
 extern char *paxos_session_token;  /* paxos.session_token */
 
+/* Hooks of paxos.read_consistency. */
+extern bool paxos_check_read_consistency(int *newval, void **extra, GucSource source);
+extern void paxos_assign_read_consistency(int newval, void *extra);
+
 /* Check hook of paxos.session_token. */
 extern bool paxos_check_session_token(char **newval, void **extra, GucSource source);
 extern void paxos_assign_session_token(const char *newval, void *extra);

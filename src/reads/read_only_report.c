@@ -22,11 +22,13 @@
 
 #include "base/alarm.h"
 #include "base/flag.h"
+#include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "reads/availability.h"
 #include "reads/read_only_report.h"
 #include "replicated/closed.h"
+#include "replicated/database.h"
 #include "session/draining.h"
 #include "session/fitness.h"
 
@@ -45,14 +47,28 @@ turns_clients_away(void)
 	return paxos_is_draining() || paxos_is_closed();
 }
 
-/* The read index proves that a leader with a majority can be reached. */
+static bool
+looks_writable(void)
+{
+	return paxos_looks_available() && paxos_is_fit(paxos_shared->node_id) && !has_diverged();
+}
+
+/* The read index proves that a leader with a majority can be reached.  A server that is starting may turn out to have no cluster. */
 static bool
 must_say_read_only(void)
 {
 	if (turns_clients_away())
 		return paxos_serves_client();
-	return paxos_report_read_only && paxos_serves_client() &&
-		   (has_diverged() || !paxos_try_catch_up() || !paxos_try_become_fit());
+	return paxos_report_read_only && paxos_session_uses_cluster() && paxos_serves_client() &&
+		   (has_diverged() || !paxos_try_catch_up() || !paxos_try_become_fit()) &&
+		   paxos_session_uses_cluster();
+}
+
+/* The client may have come for local tables, and then should not pay for a round trip. */
+static bool
+login_needs_no_proof(void)
+{
+	return !paxos_database_was_replicated() && !turns_clients_away() && looks_writable();
 }
 
 static void
@@ -73,14 +89,13 @@ paxos_read_only_report(void)
 	{
 		logged_in = true;
 		HOLD_CANCEL_INTERRUPTS();
-		reported_on = must_say_read_only();
+		reported_on = !login_needs_no_proof() && must_say_read_only();
 		RESUME_CANCEL_INTERRUPTS();
 		if (reported_on)
 			send_parameter_status(true);
 	}
 	else if (reported_on && !turns_clients_away() &&
-			 (!paxos_report_read_only ||
-			  (paxos_looks_available() && paxos_is_fit(paxos_shared->node_id) && !has_diverged())))
+			 (!paxos_report_read_only || !paxos_session_uses_cluster() || looks_writable()))
 	{
 		reported_on = false;
 		send_parameter_status(DefaultXactReadOnly);

@@ -1,6 +1,6 @@
 /*
  * transparent_read.c
- *	  paxos.transparent_reads: waits that come before a statement is parsed, and at most one wait for
+ *	  Waits of linearizable reads that come before a statement is parsed, and at most one wait for
  *	  each statement of the client.
  *
  * A linearizable read normally waits when its executor starts (reads/read_consistency.c).  Only then is it
@@ -12,6 +12,9 @@
  *   new names, and the session would hold locks that the learner needs.
  * - The request may take the snapshot of a REPEATABLE READ or SERIALIZABLE transaction.  If the same
  *   request begins that transaction, BEGIN waits instead.
+ *
+ * If only some tables are replicated, the request may well be for local ones, which must not notice an election or the loss of
+ * the majority.  The first wait then takes place only for DDL that has been announced, or after a name was not found.
  *
  * These waits are skipped on a node that is unavailable (reads/availability.c).  A statement that reads a
  * consensus table then still waits in the executor, or fails there.  A name that is not found gives
@@ -30,12 +33,15 @@
 #include "miscadmin.h"
 #include "utils/snapmgr.h"
 
+#include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "ddl/origin/propagate.h"
 #include "net/client_input.h"
 #include "reads/availability.h"
 #include "reads/read_consistency.h"
 #include "reads/transparent_read.h"
+#include "replicated/database.h"
 #include "session/doomed.h"
 #include "session/missed_ddl.h"
 #include "session/wait.h"
@@ -48,10 +54,13 @@ static px_slot read_index = 0;
 static bool simple_request = false;
 static bool request_has_waited = false;
 
-/* The wait before the current request has failed. */
+/* The wait before the current request has failed, or was left out. */
 static bool node_is_unavailable = false;
 
 static bool snapshot_is_valid = false;
+
+/* A request has failed for a name that may exist, and no wait has been tried since. */
+static bool name_was_missing = false;
 
 static void explain_missing_name(void *arg);
 static ErrorContextCallback missing_name_callback = {.callback = explain_missing_name};
@@ -59,7 +68,7 @@ static ErrorContextCallback missing_name_callback = {.callback = explain_missing
 bool
 paxos_reads_are_transparent(void)
 {
-	return paxos_transparent_reads && paxos_read_consistency == PAXOS_READ_LINEARIZABLE;
+	return paxos_read_consistency == PAXOS_READ_LINEARIZABLE && paxos_session_uses_cluster();
 }
 
 /* ---- one wait for each message ---- */
@@ -210,6 +219,7 @@ explain_missing_name(void *arg)
 			/* Only the parser's errors about the client's own statement have a position. */
 			if (geterrposition() == 0)
 				break;
+			name_was_missing = true;
 			errcode(ERRCODE_CANNOT_CONNECT_NOW);
 			errdetail("This node is not up to date, so the object may exist in the cluster.");
 			errhint("Connect to another node.  paxos_health() shows what is wrong with this one.");
@@ -226,18 +236,25 @@ paxos_transparent_awaits_requests(void)
 }
 
 static void
+note_unavailable(void)
+{
+	if (!paxos_session_uses_cluster())
+		return;
+	node_is_unavailable = true;
+	paxos_began_behind |= !IsTransactionOrTransactionBlock();
+}
+
+static void
 wait_before_request(void)
 {
+	name_was_missing = false;
 	if (try_wait())
 	{
 		request_has_waited = simple_request;
 		snapshot_is_valid = snapshot_is_valid || !FirstSnapshotSet;
 	}
-	else if (!paxos_lacks_extension())
-	{
-		node_is_unavailable = true;
-		paxos_began_behind |= !IsTransactionOrTransactionBlock();
-	}
+	else
+		note_unavailable();
 }
 
 void
@@ -246,8 +263,15 @@ paxos_transparent_before_request(bool simple_query)
 	if (!paxos_transparent_awaits_requests())
 		return;
 	simple_request = simple_query;
-	if (transaction_snapshot_is_next() || !paxos_looks_available())
+	if (transaction_snapshot_is_next())
 		wait_before_request();
+	else if (!paxos_looks_available())
+	{
+		if (paxos_database_was_replicated() || paxos_ddl_is_announced() || name_was_missing)
+			wait_before_request();
+		else
+			note_unavailable();
+	}
 	paxos_plan_begin_anew();
 }
 

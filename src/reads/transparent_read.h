@@ -1,6 +1,6 @@
 /*
  * transparent_read.h
- *	  paxos.transparent_reads: waits that come before a statement is parsed (reads/transparent_read.c).
+ *	  Waits that come before a statement is parsed (reads/transparent_read.c).
  */
 #ifndef PAXOS_READS_TRANSPARENT_READ_H
 #define PAXOS_READS_TRANSPARENT_READ_H
@@ -9,7 +9,7 @@
 
 #include "core/px_base.h"
 
-/* Are this session's reads linearizable and transparent? */
+/* Are this session's reads linearizable? */
 extern bool paxos_reads_are_transparent(void);
 
 /* ---- for hooks/client_message.c ---- */

@@ -96,6 +96,12 @@ paxos_database_replicated(void)
 }
 
 bool
+paxos_database_was_replicated(void)
+{
+	return cached_rows > 0;
+}
+
+bool
 paxos_database_replicates_all_kinds(void)
 {
 	return current_rows() > 1;

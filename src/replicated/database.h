@@ -18,6 +18,9 @@ extern Oid paxos_database_table(void);
 /* Is it, as far as this node has applied the log?  Needs a transaction, but takes no snapshot. */
 extern bool paxos_database_replicated(void);
 
+/* The answer that this process has last got.  Needs no transaction. */
+extern bool paxos_database_was_replicated(void);
+
 /*
  * And has version 1.3 or a later one made the call?  Only then do extensions with their tables, large objects, foreign tables and
  * publications belong to it.

@@ -301,7 +301,7 @@ paxos_sequence_set_mode(Oid relid, bool ordered)
 }
 
 void
-paxos_sequences_set_mode(bool ordered)
+paxos_sequences_make_ordered(void)
 {
 	List *relids = NIL;
 	ListCell *lc;
@@ -310,13 +310,13 @@ paxos_sequences_set_mode(bool ordered)
 	{
 		Oid relid = ((Form_pg_sequence) lfirst_form(lc))->seqrelid;
 
-		if (is_replicated(relid) && paxos_is_ordered(relid) != ordered)
+		if (is_replicated(relid) && !paxos_is_ordered(relid))
 			relids = lappend_oid(relids, relid);
 	}
-	if (ordered && relids != NIL && !all_members_answer(WARNING))
+	if (relids != NIL && !all_members_answer(WARNING))
 		return;
 	foreach (lc, relids)
-		(void) set_mode(lfirst_oid(lc), ordered, false, WARNING);
+		(void) set_mode(lfirst_oid(lc), true, false, WARNING);
 }
 
 /* paxos_sequence_mode(regclass) */

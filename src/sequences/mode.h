@@ -17,11 +17,8 @@ extern void paxos_sequence_mode_of_new(PaxosDdlOp *op);
  */
 extern bool paxos_sequence_set_mode(Oid relid, bool ordered);
 
-/*
- * The same for all replicated sequences.  If the options of one do not allow interleaving, or a member
- * does not answer, that is a warning.
- */
-extern void paxos_sequences_set_mode(bool ordered);
+/* Makes all replicated sequences ordered.  If a member does not answer, that is a warning. */
+extern void paxos_sequences_make_ordered(void);
 
 /* The position of a sequence that was interleaved: after the numbers of all members. */
 extern px_sequence_position paxos_sequence_gather(const PaxosOrdered *sequence);

@@ -7,7 +7,7 @@
  *
  * A session may hold any locks while it waits here for the log.  The learner never waits for a session: if
  * it needs one of those locks, it cancels the wait, as it would cancel any statement.  An ordered sequence
- * is therefore locked only with paxos.table_locks = cluster, where DDL waits for the lock.
+ * is therefore locked only with paxos.row_locks = cluster, where DDL waits for the lock.
  *
  * State: for each sequence that the session has used, a copy of its catalog row and range, currval, and
  * the numbers that CACHE has set aside.
@@ -177,7 +177,7 @@ locked_entry_of(Oid relid)
 	Entry *entry = entry_of(relid);
 	ResourceOwner owner = CurrentResourceOwner;
 
-	if (!entry->ordered || !entry->standalone || paxos_table_locks != PAXOS_LOCKS_CLUSTER ||
+	if (!entry->ordered || !entry->standalone || paxos_row_locks != PAXOS_LOCKS_CLUSTER ||
 		entry->locked_in == PaxosMyTransaction())
 		return entry;
 	CurrentResourceOwner = TopTransactionResourceOwner;

@@ -25,7 +25,7 @@
 /* The lease is returned so long after the last interval with enough reads. */
 #define LINGER_US UINT64CONST(1000000)
 
-int paxos_lease_reads = PX_LEASE_NONE;
+int paxos_lease_reads = PX_LEASE_IF_NEAR;
 
 static PaxosLeaseCover
 look(px_slot *mark)

@@ -979,8 +979,7 @@ static px_slot
 wait_for_read(int number, px_usec deadline)
 {
 	/* One server would be slow while it builds an index, but it would not fail. */
-	PaxosCellState state = await_read(
-		number, deadline, paxos_transparent_reads || paxos_row_locks == PAXOS_LOCKS_CLUSTER);
+	PaxosCellState state = await_read(number, deadline, paxos_session_uses_cluster());
 	px_slot target;
 
 	if (state != PAXOS_CELL_DONE)

@@ -2,7 +2,7 @@
  * bypass.c
  *	  Table locks that make sessions wait, but not the learner.
  *
- * With paxos.table_locks = cluster, a statement holds PostgreSQL's own lock on every node
+ * With paxos.row_locks = cluster, a statement holds PostgreSQL's own lock on every node
  * (table_locks/table_lock.c).  The learners still need the table: for the write sets of transactions
  * that the statement is waiting for, and later for the statement itself.  Releasing the lock for
  * them would admit the sessions that are queued behind it, and the learner would cancel those.

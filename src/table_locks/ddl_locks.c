@@ -3,7 +3,7 @@
  *	  Which table locks a DDL command needs.
  *
  * The learner cancels whoever holds a conflicting lock, so it must not take a stronger mode than
- * PostgreSQL does.  With paxos.table_locks = cluster, the session takes the same locks on all nodes
+ * PostgreSQL does.  With paxos.row_locks = cluster, the session takes the same locks on all nodes
  * before it sends the command (table_locks/table_lock.c).  A lock that paxos_ddl_apply() takes and that is
  * missing here does no damage, but its holders are canceled instead of being waited for.
  *

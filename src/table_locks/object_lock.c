@@ -4,7 +4,7 @@
  *
  * On one server, DDL waits for a transaction that has changed the same catalog row, or has inserted the same
  * name.  Each node has catalogs of its own, so such transactions would first meet in certification, where the
- * later one fails with 40001.  With paxos.table_locks = cluster they meet at the arbiter instead
+ * later one fails with 40001.  With paxos.row_locks = cluster they meet at the arbiter instead
  * (table_locks/table_lock.c).  A statement locks
  *
  *	- the objects that it changes, and the names that it introduces, in EXCLUSIVE mode;

@@ -12,7 +12,7 @@
 #include "roles/replicated.h"
 
 /*
- * The next two do nothing unless paxos.table_locks is cluster, and return whether they have taken a lock that the
+ * The next two do nothing unless paxos.row_locks is cluster, and return whether they have taken a lock that the
  * transaction did not have.  If so, and with 'in_transaction', this node has applied what the former holders
  * have committed.
  */

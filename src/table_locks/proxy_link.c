@@ -7,7 +7,7 @@
  * that has not been answered.
  *
  * A node that cannot be asked is left out for the rest of the transaction.  The statement then
- * behaves there as with paxos.table_locks = local.
+ * behaves there as with paxos.row_locks = local.
  *
  * State: the connections.  When one closes, its proxy exits and the locks on that node are released.
  */

@@ -7,7 +7,7 @@
 
 #include "nodes/parsenodes.h"
 
-/* All are called before PostgreSQL executes the statement, and do nothing with paxos.table_locks = local. */
+/* All are called before PostgreSQL executes the statement, and do nothing with paxos.row_locks = local. */
 extern void paxos_lock_for_lock_table(const LockStmt *stmt, bool top_level);
 extern void paxos_lock_for_truncate(const TruncateStmt *stmt);
 

@@ -1,6 +1,6 @@
 /*
  * table_lock.c
- *	  Table locks on all nodes, for paxos.table_locks = cluster.
+ *	  Table locks on all nodes, for paxos.row_locks = cluster.
  *
  * Readers and writers lock a table on their own node only.  A statement that needs SHARE UPDATE
  * EXCLUSIVE or more takes that lock on every node, and so meets them wherever they are:

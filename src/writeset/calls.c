@@ -39,6 +39,7 @@
 
 #define CALLS_READER 0x70617872
 #define CALLS_INQUIRY 0x70617869
+#define CALLS_LARGE_OBJECT 0x7061786c
 
 /* No cache has this number.  Such an item holds the OID of a function that may write. */
 #define WRITER_ITEM (-1)
@@ -46,10 +47,15 @@
 /* The same for any function that is not built in or written in C. */
 #define USER_ITEM (-2)
 
+/* And for those among them that may read with the statement's snapshot. */
+#define READER_ITEM (-3)
+
 typedef struct Called
 {
 	bool reader;
 	bool inquiry;
+	bool large_object;
+	List *readers;
 	List *writers;
 	List *user_functions;
 } Called;
@@ -101,8 +107,9 @@ look_at_function(Oid function, void *context)
 	HeapTuple tuple;
 	Form_pg_proc form;
 	bool is_volatile;
+	bool reads;
 
-	called->reader |= (paxos_large_object_use(function) & PAXOS_LARGE_OBJECT_LOOKS_UP) != 0;
+	called->large_object |= (paxos_large_object_use(function) & PAXOS_LARGE_OBJECT_LOOKS_UP) != 0;
 	if (function == F_LO_PUT || function == F_LO_UNLINK)
 		called->writers = list_append_unique_oid(called->writers, function);
 	called->inquiry |= is_privilege_inquiry(function);
@@ -113,14 +120,16 @@ look_at_function(Oid function, void *context)
 		return false;
 	form = (Form_pg_proc) GETSTRUCT(tuple);
 	is_volatile = form->provolatile == PROVOLATILE_VOLATILE;
-	if ((form->provolatile == PROVOLATILE_STABLE ||
-		 (is_volatile && form->proparallel == PROPARALLEL_SAFE)) &&
-		(form->pronamespace != paxos_own_schema() ||
-		 !paxos_is_own_object(ProcedureRelationId, function)))
-		called->reader = true;
+	reads = (form->provolatile == PROVOLATILE_STABLE ||
+			 (is_volatile && form->proparallel == PROPARALLEL_SAFE)) &&
+			(form->pronamespace != paxos_own_schema() ||
+			 !paxos_is_own_object(ProcedureRelationId, function));
+	called->reader |= reads;
 	if (form->prolang != ClanguageId && form->prolang != INTERNALlanguageId)
 	{
 		called->user_functions = list_append_unique_oid(called->user_functions, function);
+		if (reads)
+			called->readers = list_append_unique_oid(called->readers, function);
 		if (is_volatile)
 			called->writers = list_append_unique_oid(called->writers, function);
 	}
@@ -181,6 +190,10 @@ paxos_calls_plan(PaxosPlannerCall *p)
 		mark(stmt, WRITER_ITEM, list_nth_oid(called.writers, i));
 	for (int i = 0; is_select && i < list_length(called.user_functions); i++)
 		mark(stmt, USER_ITEM, list_nth_oid(called.user_functions, i));
+	for (int i = 0; i < list_length(called.readers); i++)
+		mark(stmt, READER_ITEM, list_nth_oid(called.readers, i));
+	if (called.large_object)
+		mark(stmt, PROCOID, CALLS_LARGE_OBJECT);
 	if (called.inquiry)
 		mark(stmt, PROCOID, CALLS_INQUIRY);
 	return stmt;
@@ -193,7 +206,13 @@ paxos_calls_privilege_inquiry(const PlannedStmt *stmt)
 }
 
 bool
-paxos_calls_user_function(const PlannedStmt *stmt, bool (*test)(Oid function))
+paxos_calls_large_object_lookup(const PlannedStmt *stmt)
+{
+	return is_marked(stmt, CALLS_LARGE_OBJECT);
+}
+
+static bool
+has_item(const PlannedStmt *stmt, int kind, bool (*test)(Oid function))
 {
 	ListCell *lc;
 
@@ -201,10 +220,22 @@ paxos_calls_user_function(const PlannedStmt *stmt, bool (*test)(Oid function))
 	{
 		const PlanInvalItem *item = lfirst_node(PlanInvalItem, lc);
 
-		if (item->cacheId == USER_ITEM && test(item->hashValue))
+		if (item->cacheId == kind && test(item->hashValue))
 			return true;
 	}
 	return false;
+}
+
+bool
+paxos_calls_user_function(const PlannedStmt *stmt, bool (*test)(Oid function))
+{
+	return has_item(stmt, USER_ITEM, test);
+}
+
+bool
+paxos_calls_reading_body(const PlannedStmt *stmt, bool (*test)(Oid function))
+{
+	return has_item(stmt, READER_ITEM, test);
 }
 
 bool

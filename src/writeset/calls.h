@@ -12,6 +12,12 @@
 /* A function that may read with the snapshot of the statement that calls it. */
 extern bool paxos_calls_reader(const PlannedStmt *stmt);
 
+/* One of these that has a body, and for which 'test' is true. */
+extern bool paxos_calls_reading_body(const PlannedStmt *stmt, bool (*test)(Oid function));
+
+/* A function that looks a large object up. */
+extern bool paxos_calls_large_object_lookup(const PlannedStmt *stmt);
+
 /* A SELECT that calls a function which may write a consensus table. */
 extern bool paxos_calls_writer(const PlannedStmt *stmt);
 

@@ -531,14 +531,11 @@ go_on(Asked *asked, PaxosConn *conn, const Question *q)
 	return asked->reused ? connect_to(asked) : NULL;
 }
 
-/*
- * The transaction may hold table locks while it waits for the answers.  In a database that is not replicated, a member
- * can be unfit for the very thing that is asked: its script is too old.
- */
+/* The transaction may hold table locks while it waits for the answers. */
 static bool
 is_left_out(const PaxosMember *member)
 {
-	return !paxos_is_fit(member->node) && paxos_database_replicated();
+	return !paxos_is_fit(member->node);
 }
 
 /* Like paxos_conn_wait(), but it closes the connections to members that become unfit. */

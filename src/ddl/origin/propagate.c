@@ -1,6 +1,6 @@
 /*
  * propagate.c
- *	  With paxos.transparent_reads, the other members know of DDL before it is acknowledged.
+ *	  The other members know of DDL before it is acknowledged.
  *
  * PostgreSQL resolves the names in a statement before any hook can see the statement.  A session that
  * asked for a read index first would have to ask before BEGIN, COMMIT and SELECT 1, too.  DDL is rare,
@@ -30,6 +30,7 @@
 #include "acceptor/staleness.h"
 #include "base/compat.h"
 #include "base/idle_node.h"
+#include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/version.h"
@@ -86,14 +87,20 @@ lacks_contact(void)
 }
 
 bool
-paxos_ddl_may_be_missing(void)
+paxos_ddl_is_announced(void)
 {
 	bool announced;
 
 	LWLockAcquire(paxos_learner_lock, LW_SHARED);
 	announced = paxos_shared->ddl_progress.announced > paxos_shared->applied;
 	LWLockRelease(paxos_learner_lock);
-	return announced || is_stale() || lacks_contact();
+	return announced;
+}
+
+bool
+paxos_ddl_may_be_missing(void)
+{
+	return paxos_ddl_is_announced() || is_stale() || lacks_contact();
 }
 
 /* ---- messages ---- */
@@ -381,7 +388,7 @@ record_missed(px_slot slot, const List *nodes)
 void
 paxos_ddl_note_issued(void)
 {
-	issued = issued || paxos_transparent_reads;
+	issued = issued || paxos_session_uses_cluster();
 }
 
 void

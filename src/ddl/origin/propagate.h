@@ -10,6 +10,9 @@
 
 #include "core/px_base.h"
 
+/* Has DDL been announced that this node has not applied? */
+extern bool paxos_ddl_is_announced(void);
+
 /* May DDL have been acknowledged that this node has not applied?  Reads shared memory only. */
 extern bool paxos_ddl_may_be_missing(void);
 

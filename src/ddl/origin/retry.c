@@ -178,7 +178,7 @@ catch_up(void)
 {
 	px_slot defined = paxos_queue_defined();
 
-	if (!paxos_transparent_reads || attempt.done || !paxos_ddl_may_be_missing())
+	if (!paxos_session_uses_cluster() || attempt.done || !paxos_ddl_may_be_missing())
 		return true;
 	paxos_refuse_if_stuck();
 	(void) paxos_wait_up_to_date();

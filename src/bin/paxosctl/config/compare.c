@@ -18,9 +18,8 @@ static const char *const of_protocol[] = {
 
 /* A witness runs no statements.  paxos.read_consistency is meant to be chosen for each member. */
 static const char *const of_results[] = {
-	"paxos.advisory_lock_upgrade", "paxos.advisory_locks", "paxos.ddl", "paxos.digest_secret", "paxos.local_writes",
-	"paxos.notify", "paxos.notify_always", "paxos.report_read_only", "paxos.request_retention", "paxos.row_locks",
-	"paxos.sequences", "paxos.table_locks", "paxos.transparent_reads", "paxos.xmin",
+	"paxos.advisory_locks", "paxos.ddl", "paxos.digest_secret", "paxos.local_writes", "paxos.notify",
+	"paxos.report_read_only", "paxos.request_retention", "paxos.row_locks", "paxos.sequences", "paxos.xmin",
 	"array_nulls", "backslash_quote", "bytea_output", "check_function_bodies", "createrole_self_grant", "DateStyle",
 	"default_table_access_method", "default_text_search_config", "default_transaction_deferrable",
 	"default_transaction_isolation", "extra_float_digits", "gin_fuzzy_search_limit", "IntervalStyle", "lc_monetary",
