@@ -83,7 +83,9 @@ ALTER TABLE a ALTER COLUMN i SET GENERATED ALWAYS;
 ALTER TABLE a ALTER COLUMN i RESTART;
 ALTER TABLE a ALTER COLUMN i DROP IDENTITY;
 CREATE TABLE empty (id int PRIMARY KEY) USING paxos;
+SET paxos.sequences = interleaved;
 ALTER TABLE empty ADD COLUMN s serial, ADD COLUMN u uuid DEFAULT gen_random_uuid();
+RESET paxos.sequences;
 INSERT INTO empty (id) VALUES (1);
 SELECT s > 0 AS drawn, u IS NOT NULL AS made FROM empty;
 

@@ -137,7 +137,7 @@ SELECT current->'id' AS id, current->'ident' AS ident, current->'byhand' AS byha
     FROM paxos_insert_if_not_exists('defaults', '{}');
 SELECT current->'id' AS id, current->'byhand' AS byhand, current->'uid' AS uid
     FROM paxos_insert_if_not_exists('defaults', '{"byhand": 7, "uid": null}');
-SELECT current->'id' AS id, current->'byhand' AS byhand FROM paxos_insert_if_not_exists('defaults', '{"id": 2}');
+SELECT current->'id' AS id, current->'byhand' AS byhand FROM paxos_insert_if_not_exists('defaults', '{"id": 20}');
 SELECT id, ident, byhand, twice FROM defaults ORDER BY id;
 SELECT paxos_insert_if_not_exists('defaults', '{"ident": 1}');
 SELECT paxos_insert_if_not_exists('defaults', '{"twice": 1}');

@@ -141,7 +141,7 @@ UPDATE bill SET balance = 0 WHERE id IN (1, 2);
 UPDATE bill SET balance = 0 WHERE id = 1 OR id = 2;
 UPDATE bill SET balance = 0 WHERE id = 1.0;
 UPDATE bill SET balance = 0 WHERE id = (random() * 0)::int + 1;
-UPDATE bill SET id = 5 WHERE id = 1;
+UPDATE bill SET id = 6 WHERE id = 1;
 UPDATE bill SET made = made + interval '1 day' WHERE id = 1;
 EXPLAIN (COSTS OFF) UPDATE bill SET owner = repeat(owner, 100000000) WHERE id = 1;
 UPDATE bill SET balance = 0 FROM place WHERE id = 1;

@@ -1,6 +1,8 @@
 -- What is refused on a consensus table, for every role.
 \set SHOW_CONTEXT never
+SET paxos.sequences = interleaved;
 CREATE TABLE c (id serial PRIMARY KEY, v int) USING paxos;
+RESET paxos.sequences;
 CREATE INDEX c_v ON c (v);
 SELECT applied FROM paxos_upsert('c', '{"id": 1, "v": 1}');
 SELECT applied FROM paxos_upsert('c', '{"id": 2, "v": 2}');

@@ -1,4 +1,5 @@
--- Sequences of their own, on all nodes (this is node 1: it has the numbers that leave 1).
+-- Interleaved sequences of their own, on all nodes (this is node 1: it has the numbers that leave 1).
+SET paxos.sequences = interleaved;
 \set VERBOSITY terse
 CREATE SEQUENCE here;
 SET paxos.ddl = 'all';

@@ -37,7 +37,8 @@ REVOKE CREATE ON SCHEMA public FROM regress_paxos_tools;
 DROP ROLE regress_paxos_tools;
 DROP TABLE other;
 
--- sequence options that are so already
+-- options that an interleaved sequence has already
+SET paxos.sequences = interleaved;
 CREATE TABLE drawn (id int PRIMARY KEY GENERATED ALWAYS AS IDENTITY (INCREMENT BY 1 MINVALUE 1 MAXVALUE 2147483647 START WITH 1 CACHE 1), s serial);
 ALTER TABLE drawn ALTER COLUMN id SET INCREMENT BY 1;
 ALTER TABLE drawn ALTER COLUMN id SET INCREMENT BY 32 SET MINVALUE 1 SET MAXVALUE 2147483647 SET NO MINVALUE SET NO MAXVALUE SET NO CYCLE;
@@ -76,6 +77,7 @@ ROLLBACK;
 CREATE SEQUENCE alone;
 SELECT setval('alone', 100), nextval('alone');
 DROP SEQUENCE alone;
+RESET paxos.sequences;
 
 -- functions of this session alone, over a table's row type
 CREATE FUNCTION pg_temp.insert_or_say(OUT response drawn, OUT said text) RETURNS record LANGUAGE plpgsql AS

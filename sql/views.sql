@@ -19,7 +19,7 @@ SELECT paxos_kv_get('k');
 SELECT s.proposals - b.proposals >= 3 AS proposals, s.chosen - b.chosen >= 3 AS chosen,
        s.applied_slots - b.applied_slots >= 3 AS slots, s.applied_commands - b.applied_commands AS commands,
        s.conditions_not_met - b.conditions_not_met AS conditions, s.command_errors - b.command_errors AS errors,
-       s.unknown_outcomes, s.read_indexes - b.read_indexes AS reads, s.writes - b.writes AS writes,
+       s.unknown_outcomes, s.read_indexes + s.lease_reads - b.read_indexes - b.lease_reads AS reads, s.writes - b.writes AS writes,
        s.elections_started > 0 AS elections, s.elections_won > 0 AS won, s.fetched_entries,
        s.write_p50_ms > 0 AS p50, s.write_p99_ms >= s.write_p50_ms AS p99, s.accepts > 0 AS accepts,
        s.flushes > 0 AS flushes, s.applies > 0 AS applies, s.batches > 0 AS batches, s.batch_mean_commands > 0 AS mean

@@ -1,14 +1,14 @@
 # A torture run: a cluster of real servers, clients on every node, and a nemesis.
 #
 #   torture.pl --bin DIR [--time S] [--seed N] [--nodes 3|5] [--kinds a,b] [--brisk]
-#              [--loopback] [--witness] [--new-objects | --replicated] [--plan] [--user NAME]
+#              [--loopback] [--witness] [--relaxed | --replicated] [--plan] [--user NAME]
 #
 #   --bin       programs of scripts/lib/common.sh build_test_programs
 #   --kinds     only these kinds of faults
 #   --brisk     short faults and short pauses: every kind within two minutes
 #   --loopback  not in namespaces, although we are root
 #   --witness   the last node is a witness, and each kind of fault happens to it first
-#   --new-objects after paxos_replicate_new_objects(): locks wait across nodes, and reads are linearizable, under read leases
+#   --relaxed   with the settings that choose speed: local locks and reads, and interleaved sequences
 #   --replicated  a replicated database whose members leave and join (TortureReplicated.pm), with an application as its
 #               client (TortureApplication.pm).  The other clients need local tables and a node that stays a member
 #   --plan      print the schedule, and end
@@ -38,8 +38,8 @@ use Time::HiRes qw(usleep time);
 use TortureGround;
 
 my %o = (time => 60, seed => 1, nodes => 3, clients => 4, user => (getpwuid $>)[0]);
-GetOptions(\%o, 'time=i', 'seed=i', 'nodes=i', 'bin=s', 'kinds=s', 'loopback', 'witness', 'new-objects', 'replicated', 'brisk', 'plan', 'clients=i', 'user=s') or exit 2;
-if ($o{replicated} && ($o{witness} || $o{'new-objects'})) { print STDERR "--replicated excludes --witness and --new-objects\n"; exit 2; }
+GetOptions(\%o, 'time=i', 'seed=i', 'nodes=i', 'bin=s', 'kinds=s', 'loopback', 'witness', 'relaxed', 'replicated', 'brisk', 'plan', 'clients=i', 'user=s') or exit 2;
+if ($o{replicated} && ($o{witness} || $o{relaxed})) { print STDERR "--replicated excludes --witness and --relaxed\n"; exit 2; }
 my $why_loopback = $o{loopback} ? 'as asked' : TortureGround::enter_namespaces();
 $o{loopback} = 1 if $why_loopback;
 require PaxosCluster;
@@ -103,7 +103,7 @@ sub main
 		slow_disk => -e "$o{bin}/slow_disk.so" ? "$o{bin}/slow_disk.so" : undef, wall_clock => -e "$o{bin}/wall_clock.so" ? "$o{bin}/wall_clock.so" : undef);
 	$ground = $o{loopback} ? TortureGround::Loopback->new(%g) : TortureGround::Namespaces->new(%g);
 
-	say_("torture: $o{nodes} nodes, " . ($o{witness} ? 'a witness among them, ' : '') . ($o{replicated} ? 'a replicated database, ' : $o{'new-objects'} ? 'new objects replicated, ' : '') . "$o{time} s, seed $o{seed}, " . ($o{loopback} ? "on loopback ($why_loopback)" : 'each in its own network namespace'));
+	say_("torture: $o{nodes} nodes, " . ($o{witness} ? 'a witness among them, ' : '') . ($o{replicated} ? 'a replicated database, ' : $o{relaxed} ? 'relaxed settings, ' : '') . "$o{time} s, seed $o{seed}, " . ($o{loopback} ? "on loopback ($why_loopback)" : 'each in its own network namespace'));
 	$cluster = PaxosCluster->new(nodes => $o{nodes}, fsync => 1, ground => $ground, relay => $o{loopback}, impatient => 1, initdb => ['--wal-segsize=4'], prepare => \&prepare_node,
 		conf => <<'END');
 max_wal_size = 128MB
@@ -135,13 +135,6 @@ END
 	# ---- the run -------------------------------------------------------------
 	$work = ($o{replicated} ? 'TortureApplication' : 'TortureWork')->new(cluster => $cluster, ground => $ground, dir => $dir, clients => $o{clients}, seed => $o{seed}, bin => $o{bin}, brisk => $o{brisk});
 	$work->prepare;
-
-	# Not earlier: the clients also have objects that are each node's own.
-	if ($o{'new-objects'})
-	{
-		$cluster->node(1)->sql('SELECT paxos_replicate_new_objects()');
-		$cluster->await_equal(grep { !$_->{witness} } $cluster->nodes);
-	}
 	$nemesis->{clients} = $work;
 	$ground->settle;
 	$run_began = PaxosCluster::now();
@@ -176,7 +169,7 @@ END
 	note_(sprintf('service on every node after %.2f s', $recovered)) unless @wrong;
 	usleep(1_000_000);
 	$nemesis->supervise(PaxosCluster::now() - $run_began);
-	wrong('no node has read under a lease') if $o{'new-objects'} && !grep { $_->sql('SELECT lease_reads FROM paxos.stats') } $cluster->alive;
+	wrong('no node has read under a lease') if !$o{relaxed} && !$o{replicated} && !grep { $_->sql('SELECT lease_reads FROM paxos.stats') } $cluster->alive;
 	wrong($_) for $work->stop;
 	wrong($_) for @{ $nemesis->{complaints} // [] };
 
@@ -194,6 +187,7 @@ sub prepare_node
 	my ($node) = @_;
 	$node->{witness} = $o{witness} && $node->{number} == $o{nodes};
 	$node->conf("include_if_exists = '" . Nemesis::journal_conf($node) . "'");
+	$node->conf("paxos.read_consistency = local\npaxos.row_locks = local\npaxos.sequences = interleaved") if $o{relaxed};
 	$node->conf('paxos.witness = on') if $node->{witness};
 	$node->{preferred} = $o{seed} % 2 == 0 && $node->{number} == 1;
 	$node->conf('paxos.leader_priority = 10') if $node->{preferred};

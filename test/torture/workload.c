@@ -201,7 +201,7 @@ is_plain(Kind kind)
 	return kind >= NOTE_PLAIN_UPSERT && kind <= ACCOUNT_PLAIN_WITHDRAW;
 }
 
-/* A plain SELECT, linearizable because of the barrier before it.  A replicated database needs none. */
+/* A plain SELECT.  It is linearizable by default, and with paxos.read_consistency = local because of a barrier before it. */
 static bool
 wants_barrier(Kind kind)
 {

@@ -1,4 +1,4 @@
-# A transaction that changes a row and is not decided yet never keeps the log waiting: a
+# With paxos.row_locks = local, a transaction that changes a row and is not decided yet never keeps the log waiting: a
 # change that the cluster has decided ends it, with 40001; one that it does not meet
 # lets it be.
 
@@ -13,6 +13,7 @@ teardown
 }
 
 session one
+setup			{ SET paxos.row_locks = local; }
 step begin		{ BEGIN; }
 step lockrow	{ SELECT value FROM paxos.kv WHERE key = 'direct' FOR UPDATE; }
 step update		{ UPDATE paxos.kv SET value = '7' WHERE key = 'direct'; }
@@ -23,6 +24,7 @@ step rollback	{ ROLLBACK; }
 step commit		{ COMMIT; }
 
 session two
+setup			{ SET paxos.row_locks = local; }
 step cas		{ SELECT applied FROM paxos_kv_cas('direct', '1', '2'); }
 step put		{ SELECT applied FROM paxos_kv_put('x', '3'); }
 step see		{ SELECT key, value FROM paxos.kv WHERE key IN ('direct', 'x') ORDER BY key; }

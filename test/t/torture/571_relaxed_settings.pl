@@ -1,17 +1,16 @@
 # Takes long.
 #
-# A short torture run in a replicated database.  The faults make the lock manager and the sequence
-# allocator lose their state; the histories of the clients must be right all the same.
+# A short torture run with local locks and reads.  Certification alone must keep the histories of the clients right.
 use strict;
 use warnings;
 use File::Basename;
 use Test::More;
 
-my $dir = "$ENV{PAXOS_WORK}/torture-replicated-$$";
+my $dir = "$ENV{PAXOS_WORK}/torture-relaxed-$$";
 mkdir $dir or die "$dir: $!\n";
 local $ENV{PAXOS_WORK} = $dir;
 open my $out, '-|', $^X, dirname(__FILE__) . '/../../torture/torture.pl', '--bin', dirname($ENV{PAXOS_LOAD}),
-  qw(--new-objects --loopback --brisk --time 60 --seed 4)
+  qw(--relaxed --loopback --brisk --time 60 --seed 4)
   or die "fork: $!\n";
 my @lines = <$out>;
 close $out;
