@@ -13,6 +13,7 @@
 #include "access/htup_details.h"
 #include "access/table.h"
 #include "access/xact.h"
+#include "catalog/namespace.h"
 #include "catalog/pg_database.h"
 #include "catalog/pg_type.h"
 #include "commands/extension.h"
@@ -105,6 +106,9 @@ paxos_root_view(PaxosRootView *root)
 
 	memset(root, 0, sizeof(*root));
 	namestrcpy(&root->schema, extension_schema());
+	root->schema_is_open =
+		paxos_server_query("SELECT 1 WHERE pg_catalog.has_schema_privilege('public', $1, 'USAGE')",
+						   1, (const char *[]){NameStr(root->schema)}) != NULL;
 	root->self = standing.self;
 	root->first = standing.leader;
 	root->members.slot = standing.config.slot;
@@ -177,27 +181,38 @@ paxos_further_inspect(Oid database)
 	return strtoi64(paxos_errand(-1, database, inspect, NULL, 0), NULL, 10);
 }
 
-/* A copy of a replicated database has the identity and the log of its template. */
+/* A schema that exists keeps its privileges.  The other servers get those of the founder's. */
+static void
+install(const PaxosRootView *root, bool is_founder)
+{
+	const char *schema = quote_identifier(NameStr(root->schema));
+
+	if (!OidIsValid(get_namespace_oid(NameStr(root->schema), true)))
+	{
+		(void) query(psprintf("CREATE SCHEMA %s", schema));
+		if (is_founder && root->schema_is_open)
+			(void) query(psprintf("GRANT USAGE ON SCHEMA %s TO PUBLIC", schema));
+	}
+	(void) query(psprintf("CREATE EXTENSION paxos_ext SCHEMA %s", schema));
+}
+
+/* A copy of a replicated database has the identity and the log of its template.  Returns NULL unless the extension is new. */
 static char *
 prepare(const void *argument)
 {
-	const char *schema = quote_identifier(NameStr(((const Task *) argument)->root.schema));
 	PaxosDatabasePlace place = place_of(paxos_cluster);
 	char *number = own_number();
+	bool is_new = extension_schema() == NULL;
 	Relation rel;
 
 	if (number != NULL && strtoi64(number, NULL, 10) == place.number)
 		return NULL;
-	if (extension_schema() != NULL)
+	if (is_new)
+		install(&((const Task *) argument)->root, place.founder);
+	else
 	{
 		(void) query("ALTER EXTENSION paxos_ext UPDATE");
 		paxos_leave_here(true);
-	}
-	else
-	{
-		(void) query(psprintf("CREATE SCHEMA IF NOT EXISTS %s", schema));
-		(void) query(psprintf("CREATE EXTENSION paxos_ext SCHEMA %s", schema));
-		(void) query(psprintf("GRANT USAGE ON SCHEMA %s TO PUBLIC", schema));
 	}
 	paxos_own_table_clear("further_database");
 	rel = table_open(paxos_internal_relid("further_database"), RowExclusiveLock);
@@ -210,18 +225,19 @@ prepare(const void *argument)
 							  quote_identifier(NameStr(place.name))));
 	paxos_set_closed(!place.founder);
 	ForceSyncCommit();
-	return NULL;
+	return is_new ? "" : NULL;
 }
 
-void
+bool
 paxos_further_prepare(int cluster, const PaxosRootView *root)
 {
 	PaxosDatabasePlace place = place_of(cluster);
+	bool is_new = send(cluster, prepare, root, false, 0) != NULL;
 
-	(void) send(cluster, prepare, root, false, 0);
 	place.prepared = true;
 	paxos_place_update(cluster, &place);
 	(void) paxos_place_start_workers(cluster);
+	return is_new;
 }
 
 /* ---- founding and joining ---- */
@@ -257,8 +273,9 @@ found(const void *argument)
 	paxos_errand_commit();
 	await_start(true);
 
-	/* It is part of a dump, which the owner of a database must be able to take and restore. */
-	(void) query("GRANT SELECT, INSERT, UPDATE, DELETE ON paxos.kv TO pg_database_owner");
+	/* It is part of a dump, which the owner of a database must be able to take and restore.  An older one can hold secrets. */
+	if (((const Task *) argument)->anew)
+		(void) query("GRANT SELECT, INSERT, UPDATE, DELETE ON paxos.kv TO pg_database_owner");
 	paxos_errand_commit();
 
 	/* As in a superuser's session, which is what the conversion is made for. */
@@ -268,9 +285,9 @@ found(const void *argument)
 }
 
 void
-paxos_further_found(int cluster, const PaxosRootView *root)
+paxos_further_found(int cluster, const PaxosRootView *root, bool extension_is_new)
 {
-	(void) send(cluster, found, root, false, 0);
+	(void) send(cluster, found, root, extension_is_new, 0);
 }
 
 /* The others are often quicker than the session that founds it. */

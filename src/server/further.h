@@ -10,7 +10,8 @@
 /* What a further database has to know of its root. */
 typedef struct PaxosRootView
 {
-	NameData schema; /* of the extension */
+	NameData schema;     /* of the extension */
+	bool schema_is_open; /* PUBLIC has USAGE on it */
 	px_node self;
 	px_node first; /* the member that is asked first */
 	bool only_first;
@@ -26,11 +27,11 @@ extern char *paxos_server_query(const char *sql, int n, const char *const *param
 /* Of a database without a place: the number that it was given, or 0 if it has none and is empty, or -1. */
 extern int64 paxos_further_inspect(Oid database);
 
-/* Installs the extension, and starts the workers. */
-extern void paxos_further_prepare(int cluster, const PaxosRootView *root);
+/* Installs the extension, and starts the workers.  Returns false if the database had the extension. */
+extern bool paxos_further_prepare(int cluster, const PaxosRootView *root);
 
 /* Makes this server the only member of its cluster, and replicates what it has. */
-extern void paxos_further_found(int cluster, const PaxosRootView *root);
+extern void paxos_further_found(int cluster, const PaxosRootView *root, bool extension_is_new);
 
 /* Asks a member to add this server.  'anew': it leaves first, if that member can take it in. */
 extern void paxos_further_join(int cluster, const PaxosRootView *root, bool anew);

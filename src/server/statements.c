@@ -317,8 +317,7 @@ make(void *arg)
 	else
 		require_no_sessions(m);
 	reachable = paxos_root_list(m->cluster);
-	paxos_further_prepare(m->cluster, &m->root);
-	paxos_further_found(m->cluster, &m->root);
+	paxos_further_found(m->cluster, &m->root, paxos_further_prepare(m->cluster, &m->root));
 	await_voters(m, reachable);
 }
 

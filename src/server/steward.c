@@ -302,7 +302,7 @@ tend(Case *c)
 
 	if (!c->place.prepared)
 	{
-		paxos_further_prepare(c->cluster, root_view(c->row));
+		(void) paxos_further_prepare(c->cluster, root_view(c->row));
 		c->place.prepared = true;
 	}
 	if (c->row->state == PAXOS_LISTED_READY && !c->place.ready)
