@@ -7,7 +7,7 @@ use PaxosCluster;
 use Test::More;
 
 my (@steps, $in);
-for my $page ('README.md', 'docs/whole-database.md', 'docs/tutorial.md')
+for my $page ('README.md', 'docs/whole-database.md', 'docs/locks.md', 'docs/tutorial.md')
 {
 	# Each page begins with a new cluster.  The tutorial continues the demo, which replicates the whole server.
 	push @steps, { action => 'new' };
