@@ -37,7 +37,6 @@
 #include "base/idle_node.h"
 #include "base/shmem.h"
 #include "base/sql_function.h"
-#include "base/version.h"
 #include "session/read_lease.h"
 #include "session/wait_state.h"
 
@@ -264,8 +263,7 @@ answer_message(const char *message, int len, StringInfo answer)
 
 	paxos_accept_read(message, len, &sender, &m, values);
 	(void) paxos_check_sender(&sender.cluster, sender.version, sender.node, &may_vote);
-	if (sender.version >= PAXOS_VERSION_1_3)
-		m.wish = paxos_read_lease_wish(m.chosen, paxos_now_us());
+	m.wish = paxos_read_lease_wish(m.chosen, paxos_now_us());
 	paxos_accept(&m, may_vote, true, &reply);
 	paxos_accepted_write(answer, &reply);
 }

@@ -327,7 +327,7 @@ watch_transaction(void)
 void
 paxos_journal_open(const PaxosJournalOwner *owner, uint64 salt)
 {
-	if (journal->state != PAXOS_JOURNAL_NONE || !paxos_journal_row_exists() ||
+	if (journal->state != PAXOS_JOURNAL_NONE ||
 		journal->log_relid != paxos_internal_relid("log_entry") ||
 		memcmp(&journal->owner, owner, sizeof(PaxosJournalOwner)) != 0)
 		return;

@@ -28,12 +28,6 @@
 #define JOURNAL_MOVED 2
 #define JOURNAL_COLUMNS 2
 
-bool
-paxos_journal_row_exists(void)
-{
-	return OidIsValid(paxos_internal_relid(JOURNAL_TABLE));
-}
-
 /* Looks for the row in the pages from .. to. */
 static bool
 search_pages(Relation rel, BlockNumber from, BlockNumber to, PaxosJournalRow *row, ItemPointer tid)
@@ -77,14 +71,10 @@ find_row(Relation rel, BlockNumber expected_page, ItemPointer tid)
 PaxosJournalRow
 paxos_journal_row_read(void)
 {
-	PaxosJournalRow row = {0};
+	Relation rel = paxos_open_internal(JOURNAL_TABLE, AccessShareLock);
 	ItemPointerData tid;
-	Relation rel;
+	PaxosJournalRow row = find_row(rel, 0, &tid);
 
-	if (!paxos_journal_row_exists())
-		return row;
-	rel = paxos_open_internal(JOURNAL_TABLE, AccessShareLock);
-	row = find_row(rel, 0, &tid);
 	table_close(rel, NoLock);
 	return row;
 }

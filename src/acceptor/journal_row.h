@@ -13,9 +13,6 @@ typedef struct PaxosJournalRow
 	uint64 moved; /* the number of the last record that is in the log table */
 } PaxosJournalRow;
 
-/* False until the extension has been updated to 1.2. */
-extern bool paxos_journal_row_exists(void);
-
 /* All zero if there is no such table.  Needs the acceptor lock. */
 extern PaxosJournalRow paxos_journal_row_read(void);
 

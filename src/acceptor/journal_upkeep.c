@@ -6,8 +6,6 @@
  * one that is needed no more.  And it replaces a file that was deleted or truncated under the running server: shared
  * memory still has the entries, but the next start would find the journal lost.
  *
- * There is no file before ALTER EXTENSION UPDATE to 1.2, which creates the row that guards it.
- *
  * State: when to look at the file next.  A learner that starts replaces the file, because it does not know its inode.
  */
 #include "postgres.h"
@@ -67,7 +65,7 @@ replace_file(void)
 	uint64 salt;
 
 	StartTransactionCommand();
-	if (!paxos_journal_on || !paxos_journal_row_exists())
+	if (!paxos_journal_on)
 		paxos_journal_file_remove(MyDatabaseId);
 	else if ((salt = paxos_journal_file_create(&owner)) == 0)
 		look_at = paxos_now_us() + RETRY_US;

@@ -29,7 +29,6 @@
 #include "acceptor/transition.h"
 #include "base/shmem.h"
 #include "base/sql_function.h"
-#include "base/version.h"
 #include "session/wait_state.h"
 
 PG_FUNCTION_INFO_V1(paxos_sql_prepare);
@@ -285,9 +284,6 @@ paxos_sql_prepare(PG_FUNCTION_ARGS)
 	paxos_trace_message("prepare", from, m.ballot, m.stream, m.w,
 						paxos_staged.reply.promise.refusal);
 
-	/* Release 1.3 uses the version before read leases until it has heard all members. */
-	if (PG_GETARG_INT32(1) < PAXOS_VERSION_1_3)
-		paxos_staged.reply.promise.leases = (px_leases){0};
 	old = MemoryContextSwitchTo(caller);
 	row = promise_row(&paxos_staged.reply.promise, entries, n, last);
 	MemoryContextSwitchTo(old);

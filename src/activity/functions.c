@@ -38,8 +38,6 @@ known_members(void)
 static const char *
 why_unanswered(const PaxosQuestion *answer)
 {
-	if (answer->sqlstate == ERRCODE_UNDEFINED_FUNCTION)
-		return "The node has not updated the extension to version 1.4.";
 	if (answer->sent && answer->sqlstate != 0)
 		return psprintf("The node has answered: %s.", answer->error);
 	return "The node has not answered.  The view paxos.cluster shows why.";

@@ -323,12 +323,10 @@ clear_tables(Purpose purpose)
 	run("DELETE FROM paxos.request", SPI_OK_DELETE);
 	run("DELETE FROM paxos.window", SPI_OK_DELETE);
 	run("TRUNCATE paxos.set_part", SPI_OK_UTILITY);
-	if (OidIsValid(paxos_internal_relid("recorded"))) /* or an older script */
-		run("TRUNCATE paxos.recorded, paxos.change", SPI_OK_UTILITY);
+	run("TRUNCATE paxos.recorded, paxos.change", SPI_OK_UTILITY);
 	paxos_own_row_update("replicated", nothing_applied);
 	run("TRUNCATE paxos.log_entry", SPI_OK_UTILITY);
-	if (paxos_journal_row_exists())
-		paxos_own_row_update("journal_file", no_journal);
+	paxos_own_row_update("journal_file", no_journal);
 	run("DELETE FROM paxos.configuration", SPI_OK_DELETE);
 	run("DELETE FROM paxos.member_memory", SPI_OK_DELETE);
 	run("DELETE FROM paxos.verification", SPI_OK_DELETE);

@@ -99,8 +99,6 @@ leap(void)
 	Oid recorded = paxos_internal_relid("recorded");
 	PaxosRecorded of_all = {0};
 
-	if (!OidIsValid(recorded))
-		return; /* an older script */
 	(void) paxos_recorded_read(0, NULL, &of_all);
 	of_all.since += PAXOS_LEAP;
 	paxos_recorded_write(0, &of_all);
@@ -114,8 +112,6 @@ record_former_members(px_node self)
 {
 	ListCell *lc;
 
-	if (!OidIsValid(paxos_internal_relid("former_member")))
-		return; /* an older script */
 	foreach (lc, paxos_node_members())
 	{
 		const PaxosMember *member = lfirst(lc);

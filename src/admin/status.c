@@ -296,32 +296,13 @@ last_contact(const PaxosPeerStatus *p, const px_acceptor *a, px_node self)
 	return at;
 }
 
-/*
- * In the scripts before 1.2 the function is SECURITY DEFINER, and the current user is its owner.  Then the session's
- * role stands in for the caller, except in maintenance, which runs the code of other roles: InvalidOid.
- */
-static Oid
-caller_of(FunctionCallInfo fcinfo)
-{
-	HeapTuple tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(fcinfo->flinfo->fn_oid));
-	bool is_definer;
-
-	if (!HeapTupleIsValid(tuple))
-		elog(ERROR, "cache lookup failed for function %u", fcinfo->flinfo->fn_oid);
-	is_definer = ((Form_pg_proc) GETSTRUCT(tuple))->prosecdef;
-	ReleaseSysCache(tuple);
-	if (!is_definer)
-		return GetUserId();
-	return InSecurityRestrictedOperation() ? InvalidOid : GetOuterUserId();
-}
-
 /* paxos.member_status(): a row for each member of the governing configuration */
 Datum
 paxos_members(PG_FUNCTION_ARGS)
 {
 	ReturnSetInfo *rsinfo = (ReturnSetInfo *) fcinfo->resultinfo;
 	PaxosMembership membership;
-	bool may_read_stats = has_privs_of_role(caller_of(fcinfo), ROLE_PG_READ_ALL_STATS);
+	bool may_read_stats = has_privs_of_role(GetUserId(), ROLE_PG_READ_ALL_STATS);
 	px_node self;
 	px_node leader;
 	px_role role;
@@ -714,7 +695,7 @@ paxos_log_entries(PG_FUNCTION_ARGS)
 	MemoryContext old;
 	px_acceptor acceptor;
 	px_slot w, last, highest;
-	Oid reader = caller_of(fcinfo);
+	Oid reader = GetUserId();
 
 	paxos_require_database();
 	InitMaterializedSRF(fcinfo, 0);

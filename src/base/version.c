@@ -35,12 +35,8 @@
  * PAXOS_PRETEND_NEXT makes the same code as a later version, for tests of upgrades
  * (make PRETEND_NEXT=1); nothing but this file depends on it.
  *
- * Further rules:
- * - The layout of values (header, batches, configurations) has its own version byte, which px_value_open checks.
- *   It is 1.  A build that changes the layout must tie it to the version in use, as for commands.
- * - The tables for sessions are created by the script of 1.1, which each node runs at its own time.  The first
- *   session can be opened only if all reachable members have these tables (leases/session.c).  A learner that lacks
- *   them waits at that slot.
+ * The layout of values (header, batches, configurations) has its own version byte, which px_value_open checks.
+ * It is 1.  A build that changes the layout must tie it to the version in use, as for commands.
  */
 #include "postgres.h"
 

@@ -29,7 +29,7 @@ extern int paxos_version_in_use(void);
 /* Does every member speak it?  One that has not been heard yet, as just after a start, is waited for a little. */
 extern bool paxos_version_reached(int version);
 
-/* The versions before 4 only tell how a stored command is read. */
+/* The versions before 7 only tell how a stored command is read. */
 
 /* Write sets, and origin batches that stand alone. */
 #define PAXOS_VERSION_SETS 2
@@ -58,7 +58,7 @@ extern bool paxos_version_reached(int version);
 /* Large commands are compressed (command/compress.c). */
 #define PAXOS_VERSION_PACKED 3
 
-/* Everything that came with release 1.2; a member's script may still be older. */
+/* Everything that came with release 1.2. */
 #define PAXOS_VERSION_1_2 4
 
 /* The same for release 1.3. */

@@ -33,7 +33,6 @@
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
-#include "base/version.h"
 #include "base/worker.h"
 #include "config/certificates.h"
 #include "config/watch.h"
@@ -98,8 +97,7 @@ paxos_shares_settings_with(px_node node)
 	for (int i = 0; i < paxos_shared->n_peers; i++)
 		connected |= paxos_shared->peers[i].node == node && paxos_shared->peers[i].connected;
 	LWLockRelease(paxos_proposer_lock);
-	return connected && node != paxos_shared->node_id &&
-		   paxos_peer_memory_version(node) >= PAXOS_VERSION_1_4;
+	return connected && node != paxos_shared->node_id;
 }
 
 bool
@@ -108,8 +106,7 @@ paxos_adopts_settings(void)
 	const char *stage = GetConfigOption(STAGE_SETTING, true, false);
 
 	return !PaxosIsFurther(paxos_cluster) && paxos_member_here() &&
-		   (stage == NULL || stage[0] == '\0') &&
-		   OidIsValid(paxos_internal_relid(PAXOS_SETTING_TABLE));
+		   (stage == NULL || stage[0] == '\0');
 }
 
 void

@@ -185,13 +185,6 @@ typedef struct Entry
 	bool made;
 } Entry;
 
-/* InvalidOid with the script of version 1.1. */
-static Oid
-whole_database(void)
-{
-	return paxos_internal_relid(PAXOS_DATABASE_TABLE);
-}
-
 /* All of them. */
 static List *
 entries(void)
@@ -263,7 +256,7 @@ paxos_becoming_mark(Oid relid, uint64 set, bool made)
 	Datum values[BECOMING_COLUMNS];
 	bool nulls[BECOMING_COLUMNS] = {false};
 
-	if (relid != whole_database())
+	if (relid != paxos_database_table())
 		paxos_method_paxos(relid);
 	rel = table_open(paxos_internal_relid("becoming"), RowExclusiveLock);
 	values[BECOMING_RELID - 1] = ObjectIdGetDatum(relid);
@@ -276,7 +269,7 @@ paxos_becoming_mark(Oid relid, uint64 set, bool made)
 bool
 paxos_becoming_database(void)
 {
-	return find(0, whole_database()) != NULL;
+	return find(0, paxos_database_table()) != NULL;
 }
 
 void
@@ -408,7 +401,7 @@ paxos_becoming_given_up(uint64 set)
 
 	if (pg_atomic_read_u32(&paxos_shared->becoming) == 0)
 		return;
-	e = find(0, whole_database());
+	e = find(0, paxos_database_table());
 	if (e != NULL && e->set == set)
 		forget(e);
 	while ((e = find(set, InvalidOid)) != NULL)
@@ -429,7 +422,7 @@ paxos_becoming_give_up_all(void)
 	{
 		Entry *e = linitial(list);
 
-		if (e->relid == whole_database())
+		if (e->relid == paxos_database_table())
 			forget(e);
 		else
 			(void) put_back(e);

@@ -25,7 +25,6 @@
 #include "convert/inventory.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/deparse/query.h"
-#include "large_objects/capture.h"
 #include "replicated/database.h"
 #include "tables/object.h"
 
@@ -42,10 +41,6 @@ static const char *const special_objects = "SELECT tableoid, oid FROM pg_publica
 										   " UNION ALL SELECT tableoid, oid FROM pg_namespace"
 										   "  WHERE oid = " CppAsString2(PG_PUBLIC_NAMESPACE);
 
-/* They are converted by large_objects/capture.c.  While a member is too old for that, one stands for all as an obstacle. */
-static const char *const large_objects =
-	" UNION ALL (SELECT 'pg_largeobject'::regclass::oid, oid FROM pg_largeobject_metadata ORDER BY 2 LIMIT 1)";
-
 static char *
 objects_query(void)
 {
@@ -55,8 +50,6 @@ objects_query(void)
 	initStringInfo(&query);
 	appendStringInfo(&query, "SELECT unnest(ARRAY[class, id])::text FROM (SELECT * FROM (%s",
 					 special_objects);
-	if (!paxos_large_objects_convertible())
-		appendStringInfoString(&query, large_objects);
 	foreach (lc, paxos_ddl_texts(catalogs_query, 0, NULL, NULL, NULL))
 	{
 		Oid catalog = atooid(lfirst(lc));

@@ -245,14 +245,6 @@ replicate_new_objects(PaxosCommand command)
 						 "table.")));
 }
 
-static void
-ask_for_own_tables(void)
-{
-	paxos_ddl_ask_for_own_table(PAXOS_DATABASE_TABLE);
-	if (paxos_large_objects_convertible())
-		paxos_ddl_ask_for_own_table(PAXOS_LARGE_OBJECT_TABLE);
-}
-
 /* paxos_replicate_database() RETURNS void */
 Datum
 paxos_replicate_database(PG_FUNCTION_ARGS)
@@ -260,7 +252,6 @@ paxos_replicate_database(PG_FUNCTION_ARGS)
 	bool has_converted = false;
 
 	begin_call("paxos_replicate_database()");
-	ask_for_own_tables();
 	if (!paxos_database_replicated())
 		warn_of_local_privileges();
 	if (!paxos_database_replicated() && !paxos_has_extensions_to_convert() &&
@@ -284,7 +275,6 @@ Datum
 paxos_replicate_new_objects(PG_FUNCTION_ARGS)
 {
 	begin_call("paxos_replicate_new_objects()");
-	ask_for_own_tables();
 	replicate_new_objects(paxos_database_command_for_new_objects());
 	PG_RETURN_VOID();
 }

@@ -40,7 +40,7 @@ typedef enum px_lock_scope
 /* Owners from this number on are no processes.  Each has one lock that its node keeps. */
 #define PX_LOCK_KEEPER UINT32_C(0x80000000)
 
-/* This one has all the locks that the node keeps *ahead* of a transaction.  Not before release 1.4. */
+/* This one has all the locks that the node keeps *ahead* of a transaction. */
 #define PX_LOCK_AHEAD_OF(owner) (~(uint32_t) (owner))
 
 /* Kept locks have room of their own. */

@@ -112,11 +112,9 @@ paxos_lock_waits(PG_FUNCTION_ARGS)
 
 	InitMaterializedSRF(fcinfo, 0);
 	foreach (lc, report.missing)
-		ereport(
-			WARNING,
-			(errmsg("lock waits on node %d are not shown", lfirst_int(lc)),
-			 errdetail(
-				 "The node has not answered, has not updated the extension, or has more waits than it can report.")));
+		ereport(WARNING,
+				(errmsg("lock waits on node %d are not shown", lfirst_int(lc)),
+				 errdetail("The node has not answered, or has more waits than it can report.")));
 	foreach (lc, paxos_wait_graph(&report))
 	{
 		const PaxosLockWait *wait = lfirst(lc);

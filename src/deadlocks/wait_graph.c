@@ -205,8 +205,6 @@ paxos_wait_graph(const PaxosWaitReport *report)
 
 	foreach (lc, report->lock_waits)
 		add_reported_wait(&graph, lfirst(lc));
-	if (!OidIsValid(paxos_internal_relid("lock")))
-		return graph.waits;
 
 	graph.listed =
 		hash_create("paxos blocking leases", 64, &ctl, HASH_ELEM | HASH_FUNCTION | HASH_CONTEXT);

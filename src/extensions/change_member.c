@@ -36,7 +36,6 @@
 
 #include "base/address_list.h"
 #include "base/trial.h"
-#include "base/version.h"
 #include "convert/apply.h"
 #include "ddl/catalog/object_name.h"
 #include "ddl/catalog/object_use.h"
@@ -388,16 +387,6 @@ is_replicated(const char *extension)
 	return paxos_extension_id(get_extension_oid(extension, true)) != 0;
 }
 
-/* A member with version 1.3 would leave settings out of its snapshots. */
-static bool
-changes_state(Node *stmt)
-{
-	Change change = members_named(stmt);
-
-	return change.members != NIL &&
-		   (!change.of_settings || paxos_version_reached(PAXOS_VERSION_1_4));
-}
-
 bool
 paxos_member_change(PaxosUtility *u)
 {
@@ -414,7 +403,7 @@ paxos_member_change(PaxosUtility *u)
 		return false;
 	else if (IsA(stmt, CommentStmt) && ((CommentStmt *) stmt)->objtype == OBJECT_EXTENSION)
 		attempt = is_replicated(strVal(((CommentStmt *) stmt)->object)) ? attempt_comment : NULL;
-	else if (changes_state(stmt))
+	else if (members_named(stmt).members != NIL)
 		attempt = attempt_change;
 	if (attempt != NULL)
 		paxos_ddl_until_done(u, attempt, NULL);

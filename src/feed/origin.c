@@ -26,7 +26,6 @@
 #include "base/shmem.h"
 #include "base/sql_function.h"
 #include "command/command.h"
-#include "ddl/origin/members.h"
 #include "ddl/origin/retry.h"
 #include "feed/position.h"
 #include "keyed/submit.h"
@@ -86,7 +85,6 @@ paxos_record_changes(PG_FUNCTION_ARGS)
 	op.uses_locks = true;
 	op.n_tables = 1;
 	op.table_ids = &table_id;
-	paxos_ddl_ask_for_own_table("recorded");
 	do
 	{
 		/* DDL that comes first can change the owner. */

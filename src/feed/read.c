@@ -452,7 +452,7 @@ paxos_changes(PG_FUNCTION_ARGS)
 	if (get_rel_relkind(r.relid) == '\0')
 		paxos_raise_missing_table(r.relid);
 	check_privileges(r.relid);
-	if (r.table_id == 0 || !OidIsValid(paxos_internal_relid("recorded")))
+	if (r.table_id == 0)
 		refuse_not_recorded(&r);
 	r.key = PG_ARGISNULL(2) ? NULL : PG_GETARG_JSONB_P(2);
 	r.prefix = PG_ARGISNULL(3) ? NULL : PG_GETARG_TEXT_PP(3);

@@ -521,8 +521,6 @@ paxos_trim(void)
 	Oid changes = paxos_internal_relid("change");
 	Trim t = {0};
 
-	if (!OidIsValid(changes))
-		return 0; /* the extension's script is older */
 	LWLockAcquire(paxos_learner_lock, LW_SHARED);
 	t.now = paxos_shared->log_time_us;
 	LWLockRelease(paxos_learner_lock);

@@ -33,7 +33,6 @@ static const struct
 					{"nextval", 1, {REGCLASSOID}},
 					{"currval", 1, {REGCLASSOID}},
 					{"lastval", 0, {InvalidOid}},
-					{"refresh_sequence", 1, {REGCLASSOID}},
 					{"sequence_last_value", 1, {REGCLASSOID}},
 					{"sequence_data", 1, {REGCLASSOID}},
 					{"pg_notify", 2, {TEXTOID, TEXTOID}},

@@ -81,7 +81,6 @@
 #include "extensions/script.h"
 #include "gate/user_code.h"
 #include "guard/install.h"
-#include "guard/overloads.h"
 #include "hooks/dependents.h"
 #include "hooks/guard.h"
 #include "hooks/statement.h"
@@ -561,7 +560,6 @@ paxos_guard_utility(PaxosUtility *u)
 			drop_own_extension(u);
 		return;
 	}
-	paxos_overloads_resolve(u);
 
 	/* Maintenance runs users' functions, whose statements get none of its exemptions. */
 	PAXOS_WITH_FLAG(paxos_local_statement, false, paxos_events_around(u, route_statement));

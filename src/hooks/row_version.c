@@ -749,8 +749,6 @@ paxos_row_version_replace(Query *query)
 	Oid types[1] = {RECORDOID};
 	Replacing r = {paxos_internal_function("row_version", 1, types)};
 
-	if (!OidIsValid(r.function))
-		return query; /* the script is that of 1.0 */
 	query = (Query *) replace((Node *) query, &r);
 	(void) check_uses((Node *) query, &r);
 	return query;

@@ -85,7 +85,7 @@ static bool waits_briefly = false; /* an error leaves it set */
 bool
 paxos_concurrently_possible(void)
 {
-	return !paxos_ddl_in_transaction && paxos_pending_supported();
+	return !paxos_ddl_in_transaction;
 }
 
 /* ------------------------------------------------------------------
@@ -315,13 +315,12 @@ was_interrupted(const PaxosMemberCall *call)
 		   ERRCODE_TO_CATEGORY(call->sqlstate) == ERRCODE_TRANSACTION_ROLLBACK;
 }
 
-/* The member is stuck, is a witness or has an older script. */
+/* The member is stuck, or is a witness. */
 static bool
 cannot_take_part(const PaxosMemberCall *call)
 {
 	return call->sqlstate == ERRCODE_CANNOT_CONNECT_NOW ||
-		   call->sqlstate == ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE ||
-		   call->sqlstate == ERRCODE_UNDEFINED_FUNCTION;
+		   call->sqlstate == ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE;
 }
 
 static char *

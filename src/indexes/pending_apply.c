@@ -322,11 +322,6 @@ paxos_pending_retire(const PaxosDdlOp *op, Oid table, Oid index)
 {
 	if ((op->flags & PAXOS_DDL_BESIDE) == 0)
 		return false;
-	if (!paxos_pending_supported())
-	{
-		(void) paxos_lock_for_apply(table, AccessExclusiveLock);
-		return false;
-	}
 	if (ConditionalLockRelationOid(table, AccessExclusiveLock))
 		return false;
 	(void) paxos_lock_for_apply(index, ShareUpdateExclusiveLock);

@@ -132,8 +132,7 @@ mark_copies(void)
 			get_index_isvalid(lfirst_oid(lc)))
 			continue;
 		check_keeps_order(lfirst_oid(lc), table);
-		if (paxos_pending_supported())
-			paxos_pending_mark(lfirst_oid(lc));
+		paxos_pending_mark(lfirst_oid(lc));
 	}
 	unmarked = NIL;
 }

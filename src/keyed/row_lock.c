@@ -123,7 +123,6 @@ add_rows(List *rows, const PaxosKeyedOp *ops, int n)
 
 	if (rel == NULL)
 		return rows; /* the slot will say so */
-	paxos_row_locks_require(rel);
 	keys = is_outdated(&ops[0], rel) ? NULL : paxos_lock_keys(rel);
 	wanted.table_name = pstrdup(RelationGetRelationName(rel));
 	for (int i = 0; keys != NULL && paxos_lock_keys_have_primary(keys) && i < n; i++)

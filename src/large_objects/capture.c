@@ -140,19 +140,13 @@ paxos_large_objects_before_rename(void)
 
 /* ---- converting ---- */
 
-bool
-paxos_large_objects_convertible(void)
-{
-	return OidIsValid(paxos_internal_relid(PAXOS_LARGE_OBJECT_TABLE));
-}
-
 void
 paxos_large_objects_convert(void)
 {
 	Oid object = InvalidOid;
 
 	AcceptInvalidationMessages();
-	if (!paxos_large_objects_convertible() || !paxos_database_replicates_all_kinds() ||
+	if (!paxos_database_replicates_all_kinds() ||
 		!OidIsValid(paxos_large_object_next_local(InvalidOid)))
 		return;
 	LockRelationOid(LargeObjectRelationId, ShareLock);
@@ -170,8 +164,7 @@ paxos_large_objects_report_local(void)
 	Oid object = InvalidOid;
 	unsigned long n = 0;
 
-	while (paxos_large_objects_convertible() &&
-		   OidIsValid(object = paxos_large_object_next_local(object)))
+	while (OidIsValid(object = paxos_large_object_next_local(object)))
 		n++;
 	if (n > 0)
 		ereport(NOTICE, (errmsg_plural("%lu large object would be converted",

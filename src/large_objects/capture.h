@@ -26,9 +26,6 @@ extern bool paxos_large_objects_changed(void);
 /* A role is about to be renamed. */
 extern void paxos_large_objects_before_rename(void);
 
-/* Can this node replicate large objects, if its database is replicated anew? */
-extern bool paxos_large_objects_convertible(void);
-
 /* Makes all local objects of this node replicated.  Nobody reads or writes any until the transaction ends. */
 extern void paxos_large_objects_convert(void);
 

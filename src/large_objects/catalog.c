@@ -35,6 +35,7 @@
 #include "base/flag.h"
 #include "base/settings.h"
 #include "base/stand_aside.h"
+#include "base/stand_aside.h"
 #include "large_objects/catalog.h"
 #include "replicated/database.h"
 #include "session/yield.h"
@@ -53,18 +54,6 @@ paxos_key_of_large_object(Oid object)
 }
 
 /* ---- paxos.large_object ---- */
-
-static Relation
-open_list(LOCKMODE mode)
-{
-	Oid relid = paxos_internal_relid(PAXOS_LARGE_OBJECT_TABLE);
-
-	if (!OidIsValid(relid))
-		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("table %s.%s is missing", PAXOS_SCHEMA, PAXOS_LARGE_OBJECT_TABLE),
-						errhint("Run ALTER EXTENSION paxos_ext UPDATE on this node.")));
-	return table_open(relid, mode);
-}
 
 /* The lowest OID from 'least' on, or InvalidOid. */
 static Oid
@@ -118,9 +107,9 @@ paxos_large_object_is_replicated(Oid object)
 	Relation rel;
 	bool found;
 
-	if (!OidIsValid(paxos_internal_relid(PAXOS_LARGE_OBJECT_TABLE)))
+	if (!paxos_extension_here())
 		return false;
-	rel = open_list(AccessShareLock);
+	rel = paxos_open_internal(PAXOS_LARGE_OBJECT_TABLE, AccessShareLock);
 	found = find_entry(rel, object, &place);
 	table_close(rel, AccessShareLock);
 	return found;
@@ -129,7 +118,7 @@ paxos_large_object_is_replicated(Oid object)
 void
 paxos_large_object_enter(Oid object)
 {
-	Relation rel = open_list(RowExclusiveLock);
+	Relation rel = paxos_open_internal(PAXOS_LARGE_OBJECT_TABLE, RowExclusiveLock);
 	Datum value = ObjectIdGetDatum(object);
 	bool isnull = false;
 	HeapTuple tuple = heap_form_tuple(RelationGetDescr(rel), &value, &isnull);
@@ -142,7 +131,7 @@ paxos_large_object_enter(Oid object)
 void
 paxos_large_object_forget(Oid object)
 {
-	Relation rel = open_list(RowExclusiveLock);
+	Relation rel = paxos_open_internal(PAXOS_LARGE_OBJECT_TABLE, RowExclusiveLock);
 	ItemPointerData place;
 
 	if (find_entry(rel, object, &place))
@@ -156,9 +145,9 @@ paxos_large_object_next(Oid after, Snapshot snapshot)
 	Relation rel;
 	Oid next;
 
-	if (after == OID_MAX || !OidIsValid(paxos_internal_relid(PAXOS_LARGE_OBJECT_TABLE)))
+	if (after == OID_MAX || !paxos_extension_here())
 		return InvalidOid;
-	rel = open_list(AccessShareLock);
+	rel = paxos_open_internal(PAXOS_LARGE_OBJECT_TABLE, AccessShareLock);
 	next = find_from(rel, after + 1, snapshot);
 	table_close(rel, AccessShareLock);
 	return next;

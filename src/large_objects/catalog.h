@@ -12,7 +12,7 @@
 
 #include "roles/catalog_read.h"
 
-/* The table in schema paxos.  Scripts before 1.3 do not create it. */
+/* The table in schema paxos. */
 #define PAXOS_LARGE_OBJECT_TABLE "large_object"
 
 /* Of its row in pg_largeobject_metadata. */

@@ -28,7 +28,7 @@
  * The lock that paxos.connection_lock names is one of them, under a tag that no function makes.  When it is
  * taken is the business of leases/connection_lock.c.
  *
- * Not its business: locks under a setting of "local", in a cluster with a member that has the script of 1.0, and of
+ * Not its business: locks under a setting of "local", and those of
  * C code that calls the lock manager.  They are PostgreSQL's alone.  On this node they and ours keep each
  * other out, for the lock is the same.
  *
@@ -340,8 +340,8 @@ paxos_advisory_discard(void)
  * Does the lock belong to the cluster?  A member that is kept out of it says so: it must not take a
  * lock that others may have.
  */
-static bool
-is_everywhere(void)
+bool
+paxos_advisory_is_cluster_wide(void)
 {
 	PaxosMembership membership;
 
@@ -353,7 +353,7 @@ is_everywhere(void)
 		(membership == PAXOS_NO_DATABASE && get_database_oid(paxos_database, true) != MyDatabaseId))
 		return false;
 	paxos_require_tables();
-	return paxos_session_everywhere();
+	return true;
 }
 
 static char *
@@ -603,7 +603,7 @@ paxos_advisory(PG_FUNCTION_ARGS)
 		paxos_advisory_undo_prepare(&tag, f->mode, change);
 
 	/* What this session has it gives back, whatever the setting says by now. */
-	if ((f->act == TAKE || f->act == TRY) && is_everywhere())
+	if ((f->act == TAKE || f->act == TRY) && paxos_advisory_is_cluster_wide())
 		result = BoolGetDatum(take(&tag, name_of(&tag), f));
 	else
 		result = call_postgres(fcinfo, called, n_keys);
@@ -653,7 +653,7 @@ paxos_advisory_take_named(const char *name)
 	named = NULL;
 	named = MemoryContextStrdup(TopMemoryContext, name);
 	SET_LOCKTAG_ADVISORY(named_tag, MyDatabaseId, (uint32) (key >> 32), (uint32) key, BY_NAME);
-	if (is_everywhere())
+	if (paxos_advisory_is_cluster_wide())
 		(void) take(&named_tag, paxos_advisory_named(name), &of_connection);
 	else
 		(void) LockAcquire(&named_tag, ExclusiveLock, true, false);
@@ -673,13 +673,6 @@ paxos_advisory_acquires(Oid function)
 	return f != NULL && (f->act == TAKE || f->act == TRY);
 }
 
-bool
-paxos_advisory_is_cluster_wide(void)
-{
-	/* The script of version 1.0 has neither the table nor the functions. */
-	return OidIsValid(paxos_internal_relid("lock")) && is_everywhere();
-}
-
 void
 paxos_advisory_replace(FuncExpr *call)
 {
@@ -695,8 +688,6 @@ paxos_advisory_replace(FuncExpr *call)
 	name = psprintf("advisory_%s%s", call->funcresulttype == BOOLOID ? "try" : "lock",
 					n_keys == 1 ? "" : "_pair");
 	own = paxos_internal_function(name, n_keys + 1, n_keys == 1 ? bigint : pair);
-	if (!OidIsValid(own))
-		return; /* the script is older */
 	if (call->args == NIL)
 		call->args = list_make1(makeConst(INT8OID, -1, InvalidOid, sizeof(int64), Int64GetDatum(0),
 										  false, FLOAT8PASSBYVAL));

@@ -508,11 +508,6 @@ take(Step step)
 	{
 		case LOOK:
 		case LOOK_BEHIND_BEAT:
-			if (!OidIsValid(paxos_internal_relid("session")))
-			{
-				changed = true;
-				return false; /* the extension's script is older */
-			}
 			look(step == LOOK ? 0 : beaten_at);
 			return n_rows > 0 || paxos_sweep_jobs_run();
 		case CATCH_UP:

@@ -49,7 +49,6 @@
 #include "base/sleep.h"
 #include "base/sql_function.h"
 #include "command/result.h"
-#include "ddl/origin/members.h"
 #include "keyed/functions.h"
 #include "leases/deadline.h"
 #include "leases/keyed_op.h"
@@ -80,9 +79,6 @@ extern int pq_setkeepalivescount(int count, struct Port *port);
 /* So long the process "paxos keeper" is waited for, and looked for so often. */
 #define KEEPER_WITHIN_US UINT64CONST(3000000)
 #define LOOK_MS 20L
-
-/* After so long members are asked again whether they have the tables. */
-#define ASK_AGAIN_US UINT64CONST(10000000)
 
 static int64 own = 0;
 static int64 own_for_locks = 0;
@@ -123,24 +119,6 @@ read_row(int64 id, PaxosSessionRow *row)
 	systable_endscan(scan);
 	table_close(rel, AccessShareLock); /* nothing is locked while a command is waited for */
 	return role;
-}
-
-/* Has anybody ever kept a session?  Then all members have had the tables. */
-static bool
-ever_used(void)
-{
-	static bool any = false;
-	Relation rel;
-	SysScanDesc scan;
-
-	if (any)
-		return true;
-	rel = table_open(paxos_table_relid(PAXOS_KEEPER_TABLE_ID), AccessShareLock);
-	scan = paxos_own_scan(rel, InvalidOid, 0, NULL);
-	any = HeapTupleIsValid(systable_getnext(scan));
-	systable_endscan(scan);
-	table_close(rel, AccessShareLock);
-	return any;
 }
 
 /* ------------------------------------------------------------------
@@ -186,15 +164,10 @@ keeper_runs(void)
 	}
 }
 
-/*
- * Before any command about sessions.  The first one ever is sent only if members that can be reached
- * have the tables; one that cannot, and has not, waits at its slot until it has them.
- */
+/* Before any command about sessions. */
 static void
 need_keepers(void)
 {
-	if (!ever_used())
-		paxos_ddl_ask_extensions(list_make1_oid(get_extension_oid(PAXOS_EXTENSION, false)));
 	if (!keeper_runs())
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 						errmsg("the process \"paxos keeper\" of this node is not running"),
@@ -575,27 +548,6 @@ paxos_session_use(bool named, int64 session)
 	paxos_kept_reserve(&row);
 	take_over(session);
 	return session;
-}
-
-/*
- * When a session has been kept all members have had what it takes, and there is no way back.  Then one that has
- * not been heard yet is no reason to do without.
- */
-bool
-paxos_session_everywhere(void)
-{
-	static px_usec lacked_at = 0;
-	px_usec now = paxos_now_us();
-
-	if (ever_used())
-		return true;
-	if (lacked_at != 0 && now < lacked_at + ASK_AGAIN_US)
-		return false;
-	paxos_require_started();
-	if (paxos_ddl_all_have_extensions(list_make1_oid(get_extension_oid(PAXOS_EXTENSION, false))))
-		return true;
-	lacked_at = now;
-	return false;
 }
 
 /* The lease outlasts maintenance, whose code belongs to the owner of a table and can have changed the setting. */

@@ -56,9 +56,6 @@ extern bool paxos_session_skips_role_check(int64 session);
 /* This connection's own session, if it has one, ends: DISCARD ALL. */
 extern void paxos_session_discard(void);
 
-/* Can every member have sessions?  False also while the extension's script is older on one. */
-extern bool paxos_session_everywhere(void);
-
 /*
  * The session to which this connection's advisory locks belong, opened if there is none; of no role's
  * business.  If it 'holds' some, and the session is lost, this ends the connection.  For a transaction that

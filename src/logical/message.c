@@ -96,8 +96,6 @@ paxos_message_replace(FuncExpr *call)
 {
 	Oid types[] = {BOOLOID, TEXTOID, call->funcid == PAXOS_EMIT_TEXT_MESSAGE ? TEXTOID : BYTEAOID,
 				   BOOLOID};
-	Oid own = paxos_internal_function("emit_message", lengthof(types), types);
 
-	if (OidIsValid(own)) /* else the script is older */
-		call->funcid = own;
+	call->funcid = paxos_internal_function("emit_message", lengthof(types), types);
 }

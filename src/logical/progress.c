@@ -73,8 +73,6 @@ paxos_logical_progress_of_node(void)
 	SysScanDesc scan;
 	HeapTuple tuple;
 
-	if (!OidIsValid(paxos_internal_relid(PAXOS_PROGRESS_TABLE)))
-		return NIL;
 	rel = open_progress(&index);
 	scan = begin_scan(rel, index, node, lengthof(node));
 	while (HeapTupleIsValid(tuple = systable_getnext(scan)))

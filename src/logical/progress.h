@@ -10,7 +10,7 @@
 
 #include "command/command.h"
 
-/* The table in schema paxos.  Scripts before 1.3 do not create it. */
+/* The table in schema paxos. */
 #define PAXOS_PROGRESS_TABLE "logical_progress"
 
 /* Of a worker of this node. */

@@ -44,7 +44,6 @@
 #include "base/own_objects.h"
 #include "base/require.h"
 #include "base/stand_aside.h"
-#include "ddl/origin/members.h"
 #include "hooks/database_defaults.h"
 #include "logical/holder.h"
 #include "logical/progress.h"
@@ -65,7 +64,6 @@
 #define TRUNCATE_DEPTH 0
 
 static bool has_started = false;
-static bool members_are_ready = false;
 static bool needs_flush =
 	true; /* the WAL has commits of the subscription that are not in the log */
 
@@ -85,21 +83,6 @@ static int64
 copied_table_id(void)
 {
 	return OidIsValid(MyLogicalRepWorker->relid) ? paxos_table_id(MyLogicalRepWorker->relid) : 0;
-}
-
-/* A member that cannot store the progress would stop at the first set. */
-static void
-require_members(void)
-{
-	if (members_are_ready)
-		return;
-	if (!OidIsValid(paxos_internal_relid(PAXOS_PROGRESS_TABLE)))
-		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("a subscription to consensus tables requires version 1.3 of the extension"),
-				 errhint("Run ALTER EXTENSION paxos_ext UPDATE on each member.")));
-	paxos_ddl_ask_for_own_table(PAXOS_PROGRESS_TABLE);
-	members_are_ready = true;
 }
 
 static void
@@ -209,7 +192,6 @@ start_worker(void)
 	if (PaxosIsParallelSubscriber() || !fills_consensus_tables())
 		return;
 	paxos_require_tables();
-	require_members();
 	(void) paxos_part_send(paxos_part_new_set(), PAXOS_PARTS_FORGET, &(PaxosWriteSet){0});
 	table_id = copied_table_id();
 	foreach (lc, paxos_logical_progress_of_node())
@@ -335,7 +317,6 @@ add_progress(void)
 	bool is_copy = XLogRecPtrIsInvalid(replorigin_session_origin_lsn);
 
 	refuse_local_changes();
-	require_members();
 	send_progress(&(PaxosLogicalProgress){
 		MySubscription->oid, copied_table_id(), MyLogicalRepWorker->relid,
 		is_copy ? replorigin_session_get_progress(false) : replorigin_session_origin_lsn});

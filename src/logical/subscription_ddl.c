@@ -41,21 +41,10 @@
 #include "writeset/capture.h"
 #include "writeset/extra_rows.h"
 
-#define NEEDS_UPGRADE "Not all members have been upgraded to version 1.4."
-
-static bool
-cluster_is_upgraded(void)
-{
-	return OidIsValid(paxos_internal_relid(PAXOS_SUBSCRIPTIONS_TABLE)) &&
-		   paxos_version_reached(PAXOS_VERSION_1_4);
-}
-
 /* Before the statement, which can change the publisher for good. */
 static void
-begin_change(bool is_new)
+begin_change(void)
 {
-	if (is_new)
-		paxos_ddl_ask_for_own_table(PAXOS_SUBSCRIPTIONS_TABLE);
 	paxos_subscription_require_set();
 	paxos_ddl_note_issued();
 }
@@ -171,22 +160,14 @@ reserve_name(const char *name)
 static bool
 create(PaxosUtility *u, const char *name)
 {
-	bool is_possible;
-
 	reserve_name(name);
 	if (!paxos_replicates_all_ddl())
 		return false;
-	is_possible = cluster_is_upgraded();
-	if (is_possible)
-	{
-		paxos_version_require_oldest();
-		begin_change(true);
-	}
+	paxos_version_require_oldest();
+	begin_change();
 	paxos_utility_next(u);
 	CommandCounterIncrement();
-	if (!is_possible)
-		warn_of_local(name, NEEDS_UPGRADE);
-	if (!is_possible || !replicate(get_subscription_oid(name, false), InvalidXLogRecPtr))
+	if (!replicate(get_subscription_oid(name, false), InvalidXLogRecPtr))
 		paxos_writeset_local();
 	return true;
 }
@@ -286,7 +267,7 @@ change(PaxosUtility *u, const char *name)
 
 	if (s == NULL)
 		return false;
-	begin_change(false);
+	begin_change();
 	before = GetSubscription(oid, false);
 	if (IsA(parse, DropSubscriptionStmt) && before->enabled && may_commit(u) &&
 		s->holder != paxos_shared->node_id)
@@ -395,7 +376,7 @@ paxos_subscriptions_send_owners(void)
 		s = paxos_subscription_by_id(s->id);
 		if (s == NULL)
 			continue;
-		begin_change(false);
+		begin_change();
 		send_definition(oid, s);
 	}
 }
@@ -423,7 +404,7 @@ convert(Oid oid)
 	List *entries = NIL;
 	ListCell *lc;
 
-	begin_change(true);
+	begin_change();
 	paxos_subscription_stop_workers(oid);
 	(void) paxos_part_send(paxos_part_new_set(), PAXOS_PARTS_FORGET, &(PaxosWriteSet){0});
 	position = paxos_origin_position(oid, InvalidOid);
@@ -465,9 +446,7 @@ paxos_subscriptions_convert(bool tables_are_committed)
 		paxos_subscription_lock(form->oid, AccessExclusiveLock);
 		if (get_subscription_oid(name, true) != form->oid)
 			continue;
-		if (!cluster_is_upgraded())
-			warn_of_local(name, NEEDS_UPGRADE);
-		else if (!tables_are_committed)
+		if (!tables_are_committed)
 			warn_of_local(name, "The tables have to be converted first.");
 		else if (is_copying(form->oid))
 			warn_of_local(name, "Its initial copy has not ended.");

@@ -11,7 +11,7 @@
 
 #include "command/command.h"
 
-/* The tables in schema paxos.  Scripts before 1.4 do not create them. */
+/* The tables in schema paxos. */
 #define PAXOS_SUBSCRIPTIONS_TABLE "replicated_subscription"
 #define PAXOS_STATES_TABLE "replicated_subscription_state"
 

@@ -236,11 +236,7 @@ paxos_publication_tables(PG_FUNCTION_ARGS)
 void
 paxos_unpublished_replace(FuncExpr *call)
 {
-	Oid own = replacement();
-
-	if (!OidIsValid(own)) /* the script is older */
-		return;
-	call->funcid = own;
+	call->funcid = replacement();
 	call->funcvariadic = false;
 }
 

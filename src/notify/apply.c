@@ -50,15 +50,13 @@ paxos_apply_notifications(const PaxosReplicated *r, px_node origin, const PaxosW
 	MemoryContext cxt;
 	MemoryContext old;
 	Relation rel;
-	Oid relid;
 	int number = 0;
 
 	if (set->n_notifications == 0 && set->first_notifying == 0)
 		return false;
-	relid = paxos_internal_relid("notification");
-	if (!*(volatile bool *) &paxos_shared->notifier_seen || !OidIsValid(relid))
+	if (!*(volatile bool *) &paxos_shared->notifier_seen)
 		return false;
-	rel = table_open(relid, RowExclusiveLock);
+	rel = paxos_open_internal("notification", RowExclusiveLock);
 	cxt =
 		AllocSetContextCreate(CurrentMemoryContext, "paxos notifications", ALLOCSET_DEFAULT_SIZES);
 	old = MemoryContextSwitchTo(cxt);

@@ -192,10 +192,8 @@ void
 paxos_notified_replace(FuncExpr *call)
 {
 	Oid types[2] = {TEXTOID, TEXTOID};
-	Oid own = paxos_internal_function("pg_notify", 2, types);
 
-	if (OidIsValid(own)) /* else the script is older */
-		call->funcid = own;
+	call->funcid = paxos_internal_function("pg_notify", 2, types);
 }
 
 /* ------------------------------------------------------------------

@@ -159,7 +159,7 @@ look_and_skip(void)
 	applied = paxos_shared->applied;
 	LWLockRelease(paxos_learner_lock);
 	StartTransactionCommand();
-	index_id = paxos_internal_relid("notification_order"); /* an older script has none */
+	index_id = paxos_internal_relid("notification_order");
 	PushActiveSnapshot(GetTransactionSnapshot());
 	more = OidIsValid(index_id) && skip_deleted(index_id, applied);
 	PopActiveSnapshot();

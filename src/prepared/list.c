@@ -88,8 +88,7 @@ paxos_is_prepared_locally(const char *gid)
 bool
 paxos_prepared_possible(void)
 {
-	if (paxos_shared == NULL || !paxos_extension_here() ||
-		!OidIsValid(paxos_internal_relid(PAXOS_PREPARED_TABLE)))
+	if (paxos_shared == NULL || !paxos_extension_here())
 		return false;
 	return paxos_member_here() || paxos_membership_here() > PAXOS_FORMING;
 }
@@ -176,8 +175,5 @@ paxos_prepared_xact(PG_FUNCTION_ARGS)
 void
 paxos_prepared_replace(FuncExpr *call)
 {
-	Oid own = paxos_internal_function("prepared_xact", 0, NULL);
-
-	if (OidIsValid(own)) /* else the script is older */
-		call->funcid = own;
+	call->funcid = paxos_internal_function("prepared_xact", 0, NULL);
 }

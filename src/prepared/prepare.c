@@ -35,8 +35,6 @@
 #include "base/settings.h"
 #include "base/stand_aside.h"
 #include "base/utility.h"
-#include "base/version.h"
-#include "ddl/origin/members.h"
 #include "hooks/transaction.h"
 #include "large_objects/capture.h"
 #include "leases/advisory.h"
@@ -193,22 +191,6 @@ check_nothing_local(const Locks *locks)
 		refuse("used consensus tables and holds local advisory locks");
 }
 
-static void
-check_members(void)
-{
-	if (!OidIsValid(paxos_internal_relid(PAXOS_PREPARED_TABLE)) ||
-		!paxos_version_reached(PAXOS_VERSION_1_4))
-		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot PREPARE a transaction that has used consensus tables"),
-				 errdetail("That requires version 1.4 on all members."),
-				 errhint("Upgrade them, and run ALTER EXTENSION paxos_ext UPDATE on each.")));
-	if (paxos_pins_members_checked())
-		return;
-	paxos_ddl_ask_for_own_table(PAXOS_PREPARED_TABLE);
-	paxos_pins_note_members_checked();
-}
-
 /* ---- preparing ---- */
 
 /* The commit's way discards the events, which the rollback of a savepoint would still look at. */
@@ -257,7 +239,6 @@ prepare(char *gid, Locks locks)
 	if (paxos_is_prepared_locally(gid))
 		report_duplicate(gid);
 	check_nothing_local(&locks);
-	check_members();
 	as = describe(gid, &locks);
 	if (paxos_writeset_prepare(&as))
 		return;

@@ -17,7 +17,7 @@ typedef struct PaxosPrepared
 	bool has_ddl;
 } PaxosPrepared;
 
-/* ---- any process; these show the latest state, and nothing if the extension's script is older ---- */
+/* ---- any process; these show the latest state, and nothing if there is no extension ---- */
 
 /* NULL if there is none. */
 extern PaxosPrepared *paxos_prepared_find(const char *gid);

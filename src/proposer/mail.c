@@ -3,7 +3,7 @@
  *	  The proposer sends the messages of the mailbox (session/mailbox.c) to other nodes.
  *
  * A member gets a connection of its own for them when the first message is queued.  So they never wait for an
- * acceptor's flush, and a member whose script lacks the function does not lose its stream.
+ * acceptor's flush.
  *
  * Messages wait while a connection is being made.  When it fails, all that are unsent or unanswered are lost.  A
  * network that drops packets fails no connection, so waiting for an election timeout is reported as a loss, too.

@@ -60,31 +60,28 @@ void
 paxos_split_brain_begin(const PaxosLife *life)
 {
 	MemoryContext caller = CurrentMemoryContext;
+	Relation rel;
+	SysScanDesc scan;
+	HeapTuple tuple;
 
 	StartTransactionCommand();
-	if (OidIsValid(paxos_internal_relid("former_member"))) /* or an older script */
+	rel = paxos_open_internal("former_member", AccessShareLock);
+	scan = systable_beginscan(rel, InvalidOid, false, SnapshotSelf, 0, NULL);
+	MemoryContextSwitchTo(life->context);
+	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
 	{
-		Relation rel = paxos_open_internal("former_member", AccessShareLock);
-		SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, SnapshotSelf, 0, NULL);
-		HeapTuple tuple;
+		Probe *probe = palloc0(sizeof(Probe));
+		Datum values[N_COLUMNS];
+		bool nulls[N_COLUMNS];
 
-		MemoryContextSwitchTo(life->context);
-		while (HeapTupleIsValid(tuple = systable_getnext(scan)))
-		{
-			Probe *probe = palloc0(sizeof(Probe));
-			Datum values[N_COLUMNS];
-			bool nulls[N_COLUMNS];
-
-			heap_deform_tuple(tuple, RelationGetDescr(rel), values, nulls);
-			probe->name = TextDatumGetCString(values[COLUMN_NAME]);
-			probe->conninfo = TextDatumGetCString(values[COLUMN_CONNINFO]);
-			probe->expires =
-				DatumGetTimestampTz(values[COLUMN_GIVEN_UP]) + WATCH_DAYS * USECS_PER_DAY;
-			probes = lappend(probes, probe);
-		}
-		systable_endscan(scan);
-		table_close(rel, NoLock);
+		heap_deform_tuple(tuple, RelationGetDescr(rel), values, nulls);
+		probe->name = TextDatumGetCString(values[COLUMN_NAME]);
+		probe->conninfo = TextDatumGetCString(values[COLUMN_CONNINFO]);
+		probe->expires = DatumGetTimestampTz(values[COLUMN_GIVEN_UP]) + WATCH_DAYS * USECS_PER_DAY;
+		probes = lappend(probes, probe);
 	}
+	systable_endscan(scan);
+	table_close(rel, NoLock);
 	CommitTransactionCommand();
 	MemoryContextSwitchTo(caller);
 }

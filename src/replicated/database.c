@@ -127,7 +127,7 @@ paxos_database_table(void)
 	if (!OidIsValid(relid))
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 						errmsg("table %s.%s is missing", PAXOS_SCHEMA, PAXOS_DATABASE_TABLE),
-						errhint("Run ALTER EXTENSION paxos_ext UPDATE on this node.")));
+						errhint("Run CREATE EXTENSION paxos_ext.")));
 	return relid;
 }
 
@@ -154,12 +154,8 @@ paxos_database_command_for_new_objects(void)
 void
 paxos_database_clear(void)
 {
-	Oid relid = paxos_internal_relid(PAXOS_DATABASE_TABLE);
-	Relation rel;
+	Relation rel = paxos_open_internal(PAXOS_DATABASE_TABLE, RowExclusiveLock);
 
-	if (!OidIsValid(relid))
-		return;
-	rel = table_open(relid, RowExclusiveLock);
 	paxos_own_delete_all(rel, NULL);
 	CacheInvalidateRelcache(rel);
 	table_close(rel, NoLock);

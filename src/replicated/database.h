@@ -9,7 +9,7 @@
 
 #include "command/command.h"
 
-/* The table in schema paxos.  Scripts before 1.2 do not create it. */
+/* The table in schema paxos. */
 #define PAXOS_DATABASE_TABLE "replicated_database"
 
 /* Its OID; 55000 if it is missing. */

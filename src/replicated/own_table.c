@@ -43,8 +43,8 @@ paxos_own_table_clear(const char *name)
 	Oid relid = paxos_internal_relid(name);
 	Relation rel;
 
-	if (!OidIsValid(relid) || !paxos_lock_for_apply(relid, AccessExclusiveLock))
-		return; /* an older script */
+	if (!paxos_lock_for_apply(relid, AccessExclusiveLock))
+		return;
 	rel = table_open(relid, NoLock);
 	paxos_own_delete_all(rel, SnapshotSelf);
 	table_close(rel, NoLock);

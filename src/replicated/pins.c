@@ -39,7 +39,6 @@
 typedef struct Shared
 {
 	pg_atomic_uint32 n_sets;
-	pg_atomic_uint32 members_checked;
 	ConditionVariable finished;
 	PaxosPinned at[PX_PINS_SETS]; /* by their places in the pins */
 } Shared;
@@ -78,7 +77,6 @@ paxos_pins_shmem_init(void)
 	if (found)
 		return;
 	pg_atomic_init_u32(&shared->n_sets, 0);
-	pg_atomic_init_u32(&shared->members_checked, 0);
 	ConditionVariableInit(&shared->finished);
 	make_empty();
 }
@@ -449,16 +447,4 @@ paxos_pins_await_lock(px_slot blocker, px_usec *waited_us)
 		ereport(ERROR, (errcode(ERRCODE_LOCK_NOT_AVAILABLE),
 						errmsg("canceling statement due to lock timeout"),
 						errdetail("The lock is held by prepared transaction \"%s\".", pinned.gid)));
-}
-
-bool
-paxos_pins_members_checked(void)
-{
-	return pg_atomic_read_u32(&shared->members_checked) != 0;
-}
-
-void
-paxos_pins_note_members_checked(void)
-{
-	pg_atomic_write_u32(&shared->members_checked, 1);
 }

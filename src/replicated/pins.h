@@ -86,10 +86,6 @@ extern void paxos_pins_await_lock(px_slot blocker, px_usec *waited_us);
 extern bool paxos_pins_find(px_slot slot, PaxosPinned *found);
 extern int paxos_pins_older_than(TimestampTz time, PaxosPinned *oldest);
 
-/* Since this server has started, have the members been found able to store a prepared transaction? */
-extern bool paxos_pins_members_checked(void);
-extern void paxos_pins_note_members_checked(void);
-
 extern Size paxos_pins_shmem_size(void);
 extern void paxos_pins_shmem_init(void);
 

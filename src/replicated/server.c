@@ -78,7 +78,7 @@ paxos_is_server_table(const char *name)
 
 /* ---- rows ---- */
 
-/* Copies of the row with this first column, or of all if it is negative.  An older script has no such table. */
+/* Copies of the row with this first column, or of all if it is negative. */
 static List *
 rows_of(const char *table, int64 number, Snapshot snapshot, TupleDesc *desc)
 {

@@ -103,7 +103,7 @@ read_rows(const char *name, Snapshot snapshot)
 	HeapTuple tuple;
 
 	if (!OidIsValid(relid))
-		return NIL; /* an older script */
+		return NIL; /* no extension */
 	if (PaxosIsFurther(paxos_cluster))
 		return roles_of_server(name, snapshot);
 	rel = table_open(relid, AccessShareLock);
@@ -193,7 +193,7 @@ paxos_replicated_roles_clear(void)
 {
 	Oid relid = paxos_internal_relid(TABLE);
 
-	if (OidIsValid(relid) && paxos_lock_for_apply(relid, ExclusiveLock))
+	if (paxos_lock_for_apply(relid, ExclusiveLock))
 		delete_rows(NULL);
 }
 

@@ -78,16 +78,6 @@ report_change(Relation rel, ItemPointer before, TupleTableSlot *after)
 		paxos_row_change_hook(rel, before, after);
 }
 
-void
-paxos_row_locks_require(Relation rel)
-{
-	if (rel->rd_tableam != NULL && rel->rd_tableam != &routine && paxos_row_locks_wanted())
-		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("cluster-wide row locks require version 1.2 of the extension"),
-						errhint("Run ALTER EXTENSION paxos_ext UPDATE on every node, or set "
-								"paxos.row_locks to \"local\".")));
-}
-
 /* ---- which locks ---- */
 
 static PaxosLockKeys *

@@ -37,11 +37,8 @@ typedef struct PaxosIndexBuild
 	const List *expressions; /* of the index */
 } PaxosIndexBuild;
 
-/* False before the extension's script is updated to 1.2, when consensus tables have the heap's handler. */
+/* Does the table have the extension's access method? */
 extern bool paxos_reports_row_changes(Relation rel);
-
-/* Raises an error if paxos_row_locks_wanted(), and the extension's script is too old for that. */
-extern void paxos_row_locks_require(Relation rel);
 
 /* The statement is about to change consensus tables. */
 extern void paxos_row_locks_note_statement(const PlannedStmt *stmt);

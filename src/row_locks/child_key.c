@@ -20,7 +20,6 @@
 #include "utils/rel.h"
 #include "utils/syscache.h"
 
-#include "base/version.h"
 #include "core/px_table.h"
 #include "row_locks/child_key.h"
 #include "row_locks/lock_key.h"
@@ -98,7 +97,7 @@ paxos_has_new_parent(Relation rel, TupleTableSlot *row)
 
 		if (paxos_lock_keys_all_have(paxos_lock_keys(rel), fk.conkey, fk.nkeys) &&
 			refers_to_new_row(rel, &fk, row))
-			return paxos_version_in_use() >= PAXOS_VERSION_1_4;
+			return true;
 	}
 	return false;
 }

@@ -19,8 +19,7 @@
  * A correlated sub-select with FOR UPDATE is run once more, in nodes of its own that
  * cannot be found, when the row around it has changed meanwhile (EvalPlanQual).  So for its table,
  * the access method reports every lock until the transaction ends.  It does not for all tables, because
- * it cannot tell these locks from those that precede a change, which the write set does not need.  If the
- * extension's script is older than 1.2, the table counts as locked as a whole instead.
+ * it cannot tell these locks from those that precede a change, which the write set does not need.
  *
  * State: a slot for each mark, in the memory of the statement.
  */
@@ -146,13 +145,11 @@ watch_node(LockRowsState *node, bool again)
 			mark->ermExtra =
 				ExecInitExtraTupleSlot(node->ps.state, RelationGetDescr(mark->relation),
 									   table_slot_callbacks(mark->relation));
-		if (again && paxos_reports_row_changes(mark->relation))
+		if (again)
 		{
 			paxos_row_lock_hook = capture_reported_lock;
 			paxos_writeset_want_all_locks(mark->relid);
 		}
-		else if (again)
-			paxos_writeset_whole(mark->relid, ShareLock);
 	}
 	if (!ours)
 		return;

@@ -28,7 +28,7 @@
 
 PG_FUNCTION_INFO_V1(paxos_row_lock_manager);
 
-/* Added to a process ID, it gives the owner of the locks that the process does not wait for.  Not before release 1.4. */
+/* Added to a process ID, it gives the owner of the locks that the process does not wait for. */
 #define UNAWAITED (PX_LOCK_KEEPER / 2)
 
 typedef struct Shared

@@ -27,7 +27,6 @@
 #include "base/compat.h"
 #include "base/require.h"
 #include "base/subtransaction.h"
-#include "base/version.h"
 #include "row_locks/lock_key.h"
 #include "row_locks/manager.h"
 #include "row_locks/next_locks.h"
@@ -214,9 +213,7 @@ wants_batch(PaxosReader *reader)
 	if (first ? reader->source->plan->plan_rows < 2 : !reader->far)
 		return false;
 	if (reader->verdict == PAXOS_READ_AHEAD_UNKNOWN)
-		reader->verdict = paxos_version_in_use() >= PAXOS_VERSION_1_4
-							  ? paxos_plan_can_read_ahead(reader->modify)
-							  : PAXOS_READ_AHEAD_NEVER;
+		reader->verdict = paxos_plan_can_read_ahead(reader->modify);
 	return reader->verdict == PAXOS_READ_AHEAD_FREELY ||
 		   (reader->verdict == PAXOS_READ_AHEAD_DRAWS && !first);
 }

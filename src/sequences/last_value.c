@@ -107,20 +107,11 @@ paxos_sequence_data(PG_FUNCTION_ARGS)
 	return paxos_result_row(fcinfo, values, nulls);
 }
 
-/*
- * paxos.refresh_sequence(regclass).  The script of 1.2 lacks the two functions above, so there the position has to pass
- * through the relation.
- */
+/* The script of 1.2 creates paxos.refresh_sequence() with this symbol, and that of 1.5 drops it. */
 Datum
 paxos_refresh_sequence(PG_FUNCTION_ARGS)
 {
-	Oid relid = PG_GETARG_OID(0);
-	px_sequence_position position;
-
-	if (!RecoveryInProgress() && may_read(relid, ACL_SELECT | ACL_USAGE) &&
-		read_position(relid, &position))
-		paxos_sequence_show_position(relid, position);
-	PG_RETURN_OID(relid);
+	elog(ERROR, "paxos.refresh_sequence() is no longer supported");
 }
 
 void
@@ -128,19 +119,12 @@ paxos_last_value_replace_call(FuncExpr *call)
 {
 	bool last_value = call->funcid == F_PG_SEQUENCE_LAST_VALUE;
 	Oid type = REGCLASSOID;
-	Oid function;
 
 	if ((!last_value && call->funcid != F_PG_GET_SEQUENCE_DATA) || !paxos_calls_are_replaced() ||
 		!paxos_ordered_any())
 		return;
-	function =
+	call->funcid =
 		paxos_internal_function(last_value ? "sequence_last_value" : "sequence_data", 1, &type);
-	if (OidIsValid(function))
-		call->funcid = function;
-	else
-		call->args =
-			list_make1(makeFuncExpr(paxos_internal_function("refresh_sequence", 1, &type), type,
-									call->args, InvalidOid, InvalidOid, COERCE_EXPLICIT_CALL));
 }
 
 /* ---- scans ---- */

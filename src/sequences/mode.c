@@ -36,7 +36,6 @@
 #include "base/require.h"
 #include "base/settings.h"
 #include "ddl/catalog/object_use.h"
-#include "ddl/origin/members.h"
 #include "ddl/origin/retry.h"
 #include "ddl/origin/transaction.h"
 #include "net/connection.h"
@@ -66,28 +65,12 @@ static bool all_members_answer(int elevel);
  */
 
 static void
-require_support(void)
-{
-	static bool members_asked = false;
-
-	if (!OidIsValid(paxos_internal_relid("ordered_sequence")))
-		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("ordered sequences need version 1.2 of extension \"%s\"", PAXOS_EXTENSION),
-				 errhint("Use ALTER EXTENSION paxos_ext UPDATE.")));
-	if (!members_asked && !paxos_ordered_any())
-		paxos_ddl_ask_for_own_table("ordered_sequence");
-	members_asked = true;
-}
-
-static void
 add_seed(PaxosDdlOp *op)
 {
 	char **settings = palloc_array(char *, 2 * op->n_settings + 2);
 	int n = 2 * op->n_settings;
 	uint64 seed;
 
-	require_support();
 	if (!pg_strong_random(&seed, sizeof(seed)))
 		ereport(ERROR,
 				(errcode(ERRCODE_INTERNAL_ERROR), errmsg("could not generate random values")));
@@ -432,7 +415,6 @@ all_members_answer(int elevel)
 	int64 ignored = 0;
 	const PaxosMember *silent;
 
-	require_support();
 	silent = ask_members(0, true, &ignored);
 	if (silent != NULL)
 		ereport(

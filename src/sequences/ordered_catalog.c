@@ -137,7 +137,7 @@ read_row(const Key *key, Datum value, Datum *values, TransactionId *xmin)
 	HeapTuple tuple;
 
 	if (!OidIsValid(paxos_internal_relid(key->table)))
-		return false; /* an older script */
+		return false; /* no extension, or its scripts are still running */
 	rel = paxos_open_internal(key->table, AccessShareLock);
 	tuple = find_row(rel, key, value);
 	if (tuple != NULL)

@@ -147,22 +147,11 @@ paxos_setval(PG_FUNCTION_ARGS)
 	PG_RETURN_INT64(value);
 }
 
-/* The function's number, looked up when it is needed; InvalidOid: an older script. */
-static Oid
-own_setval(void)
-{
-	Oid types[3] = {REGCLASSOID, INT8OID, BOOLOID};
-
-	return paxos_internal_function("setval", 3, types);
-}
-
 void
 paxos_setval_replace(FuncExpr *call)
 {
-	Oid own = own_setval();
+	Oid types[3] = {REGCLASSOID, INT8OID, BOOLOID};
 
-	if (!OidIsValid(own))
-		return;
 	if (call->funcid == F_SETVAL_REGCLASS_INT8)
 	{
 		Const *is_called = (Const *) makeBoolConst(true, false);
@@ -170,5 +159,5 @@ paxos_setval_replace(FuncExpr *call)
 		is_called->location = PAXOS_ADDED_ARGUMENT;
 		call->args = lappend(call->args, is_called);
 	}
-	call->funcid = own;
+	call->funcid = paxos_internal_function("setval", lengthof(types), types);
 }

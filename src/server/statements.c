@@ -49,8 +49,6 @@
 #include "base/stand_aside.h"
 #include "base/subtransaction.h"
 #include "base/utility.h"
-#include "base/version.h"
-#include "ddl/origin/members.h"
 #include "keyed/submit.h"
 #include "replicated/database.h"
 #include "roles/other_database.h"
@@ -559,12 +557,6 @@ paxos_replicate_server(PG_FUNCTION_ARGS)
 	int voters;
 
 	begin_call("paxos_replicate_server()");
-	if (!paxos_version_reached(PAXOS_VERSION_1_4))
-		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("paxos_replicate_server() needs version 1.4 on all members"),
-				 errhint("Upgrade the members that paxos.cluster shows with an older one.")));
-	paxos_ddl_ask_for_own_table("server_database");
 	(void) paxos_root_require_room(1, NULL, false, &voters);
 	paxos_root_catch_up(root);
 	AcceptInvalidationMessages();

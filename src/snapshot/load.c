@@ -987,8 +987,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	load_tables_of_extensions(parts, &sequences);
 
 	/* they come with the others if there is anything in them */
-	if (OidIsValid(paxos_internal_relid("recorded")))
-		run("DELETE FROM paxos.recorded");
+	run("DELETE FROM paxos.recorded");
 	if (!comes(parts, PAXOS_SUBSCRIPTION_TABLE_ID))
 		paxos_own_table_clear("subscription");
 	if (!comes(parts, PAXOS_KV_VERSION_TABLE_ID))

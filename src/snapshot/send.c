@@ -293,12 +293,7 @@ keep_snapshot(void)
 
 	paxos_read_as_it_is = true;
 	for (int i = 0; i < lengthof(own); i++)
-	{
-		Oid relid = paxos_internal_relid(own[i]);
-
-		if (OidIsValid(relid)) /* or an older script */
-			LockRelationOid(relid, AccessShareLock);
-	}
+		LockRelationOid(paxos_internal_relid(own[i]), AccessShareLock);
 	for (;;)
 	{
 		bool all = true;
@@ -388,24 +383,22 @@ paxos_sql_snapshot_open(PG_FUNCTION_ARGS)
 	(void) add_part(0, paxos_internal_relid("request"));
 	(void) add_part(0, paxos_internal_relid("window"));
 	(void) add_part(0, paxos_internal_relid("set_part"));
-
-	/* The script of 1.0, here or at the receiver, lacks these tables. */
-	if (OidIsValid(recorded) && has_rows(recorded))
+	if (has_rows(recorded))
 	{
 		(void) add_part(0, recorded);
 		(void) add_part(0, paxos_internal_relid("change"));
 	}
-	if (OidIsValid(database) && has_rows(database))
+	if (has_rows(database))
 		(void) add_part(0, database);
 	if (paxos_ordered_any())
 		(void) add_part(0, paxos_internal_relid("sequence_range"));
 	if (OidIsValid(paxos_large_object_next(InvalidOid, kept)))
 		(void) add_part(0, paxos_internal_relid(PAXOS_LARGE_OBJECT_TABLE));
-	if (OidIsValid(prepared) && has_rows(prepared))
+	if (has_rows(prepared))
 		(void) add_part(0, prepared);
-	if (OidIsValid(progress) && has_rows(progress))
+	if (has_rows(progress))
 		(void) add_part(0, progress);
-	if (OidIsValid(subscriptions) && has_rows(subscriptions))
+	if (has_rows(subscriptions))
 	{
 		(void) add_part(0, subscriptions);
 		(void) add_part(0, paxos_internal_relid(PAXOS_STATES_TABLE));
@@ -414,7 +407,7 @@ paxos_sql_snapshot_open(PG_FUNCTION_ARGS)
 	{
 		Oid relid = paxos_internal_relid(paxos_server_tables[i]);
 
-		if (OidIsValid(relid) && has_rows(relid))
+		if (has_rows(relid))
 			(void) add_part(0, relid);
 	}
 	(void) add_part(0, paxos_internal_relid("configuration"));

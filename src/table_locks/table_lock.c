@@ -302,9 +302,7 @@ try_to_acquire(const TableLock *wanted, bool *came_first)
 	volatile PaxosLockAnswer answer = PAXOS_LOCK_CANCELED;
 	ErrorData *volatile error = NULL;
 
-	/* Table locks alone also work beside members whose script is too old for the leader to judge them. */
-	if (paxos_row_locks == PAXOS_LOCKS_CLUSTER)
-		paxos_fitness_require();
+	paxos_fitness_require();
 	BeginInternalSubTransaction(NULL);
 	PG_TRY();
 	{

@@ -122,7 +122,7 @@ paxos_is_temporary_view(Oid relid)
  * ------------------------------------------------------------------
  */
 
-/* Invalid: an older script of the extension. */
+/* Invalid: there is no extension, or its first script is still running. */
 static Oid
 catalog_index(const char *name, Oid *catalog)
 {
@@ -216,20 +216,15 @@ paxos_object_of_id(int64 id, ObjectAddress *object, int64 *altered)
 void
 paxos_object_record(int64 id, const ObjectAddress *object, int64 altered)
 {
-	Oid catalog;
 	Relation rel;
 	Datum values[OBJECT_COLUMNS];
 	bool nulls[OBJECT_COLUMNS] = {false};
 
-	if (!OidIsValid(catalog_index("object_pkey", &catalog)))
-		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("table %s.%s does not exist", PAXOS_SCHEMA, "object"),
-						errhint("Use ALTER EXTENSION paxos_ext UPDATE.")));
 	values[OBJECT_ID - 1] = Int64GetDatum(id);
 	values[OBJECT_CLASS - 1] = ObjectIdGetDatum(object->classId);
 	values[OBJECT_OID - 1] = ObjectIdGetDatum(object->objectId);
 	values[OBJECT_ALTERED - 1] = Int64GetDatum(altered);
-	rel = table_open(catalog, RowExclusiveLock);
+	rel = paxos_open_internal("object", RowExclusiveLock);
 	paxos_number_insert(rel, id, heap_form_tuple(RelationGetDescr(rel), values, nulls));
 	table_close(rel, RowExclusiveLock);
 	CommandCounterIncrement();

@@ -97,12 +97,6 @@ marked_indexes(void)
 	return indexes;
 }
 
-bool
-paxos_pending_supported(void)
-{
-	return OidIsValid(mark_procedure());
-}
-
 char *
 paxos_pending_name(uint64 key, bool complete)
 {

@@ -12,9 +12,6 @@
 #define PaxosSetBuildLockTag(tag, key) \
 	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, (uint32) ((key) >> 32), (uint32) (key), 0x5049)
 
-/* Does the script of this node provide for them? */
-extern bool paxos_pending_supported(void);
-
 /* The name of the index with this key, while it is being built or when it is complete. */
 extern char *paxos_pending_name(uint64 key, bool complete);
 

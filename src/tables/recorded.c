@@ -65,7 +65,6 @@ forget(Datum arg, Oid relid)
 		(void) hash_search(known, &entry->relid, HASH_REMOVE, NULL);
 }
 
-/* InvalidOid: this node's script is older than its library, and nobody has asked. */
 static HeapTuple
 find(Oid relid, Relation *rel, int64 table_id, Snapshot snapshot)
 {
@@ -113,10 +112,6 @@ paxos_recorded_write(int64 table_id, const PaxosRecorded *recorded)
 	Relation rel;
 	HeapTuple old;
 
-	if (!OidIsValid(relid))
-		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("the tables of recorded changes are missing on this node"),
-						errhint("Execute ALTER EXTENSION paxos_ext UPDATE here, too.")));
 	old = find(relid, &rel, table_id, SnapshotSelf);
 	LockRelationOid(relid, RowExclusiveLock);
 	if (HeapTupleIsValid(old))

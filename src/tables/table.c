@@ -406,13 +406,7 @@ paxos_table_relid(int64 table_id)
 
 	ScanKeyInit(&key, TABLES_TABLE_ID, BTEqualStrategyNumber, F_INT8EQ, Int64GetDatum(table_id));
 	if (!map_read(&key, true, &found_id, &relid, &altered))
-	{
-		if (PaxosTableSince11(table_id))
-			ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-							errmsg("the tables of sessions and locks are missing on this node"),
-							errhint("Execute ALTER EXTENSION paxos_ext UPDATE here, too.")));
 		return InvalidOid;
-	}
 	map_remember(table_id, relid);
 	return relid;
 }

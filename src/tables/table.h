@@ -30,7 +30,7 @@ extern Oid paxos_internal_function(const char *name, int n_types, const Oid *typ
  * (slot << 16 | index of the command within the slot), the same on every node.
  */
 #define PAXOS_KV_TABLE_ID 1
-#define PAXOS_KEEPER_TABLE_ID 2 /* from version 1.1 of the script on: src/sql/1.1/70-session.sql */
+#define PAXOS_KEEPER_TABLE_ID 2 /* src/sql/1.1/70-session.sql */
 #define PAXOS_SESSION_TABLE_ID 3
 #define PAXOS_LOCK_TABLE_ID 4
 #define PAXOS_SUBSCRIPTION_TABLE_ID 5
@@ -40,13 +40,9 @@ extern Oid paxos_internal_function(const char *name, int n_types, const Oid *typ
 #define PaxosTableOfSessions(id) ((id) >= PAXOS_KEEPER_TABLE_ID && (id) <= PAXOS_LOCK_TABLE_ID)
 /* Written by the extension alone, whatever privileges somebody has. */
 #define PaxosTableIsKept(id) (PaxosTableOfSessions(id) || (id) == PAXOS_KV_VERSION_TABLE_ID)
-#define PaxosTableSince11(id) ((id) >= PAXOS_KEEPER_TABLE_ID && (id) <= PAXOS_LAST_OWN_TABLE_ID)
 #define PaxosTableId(at_slot, index) px_number(at_slot, index)
 
-/*
- * paxos.tables: InvalidOid / 0 when unknown.  But 55000 for tables of version 1.1 that are missing: this
- * node's script is older than its library, and a slot about them waits until it is not.
- */
+/* paxos.tables: InvalidOid / 0 when unknown. */
 extern Oid paxos_table_relid(int64 table_id);
 extern int64 paxos_table_id(Oid relid);
 

@@ -90,17 +90,14 @@ release_now(void)
 	return sscanf(line, "# version %63s", release) == 1 ? psprintf("tzdata %s", release) : NULL;
 }
 
-/* The one row, or none; its table is open with this lock, or NULL where the script is that of 1.0. */
+/* The one row, or none; its table is open with this lock. */
 static HeapTuple
 find_row(LOCKMODE mode, Relation *rel)
 {
-	Oid relid = paxos_internal_relid("zone_files");
 	SysScanDesc scan;
 	HeapTuple tuple;
 
-	*rel = OidIsValid(relid) ? table_open(relid, mode) : NULL;
-	if (*rel == NULL)
-		return NULL;
+	*rel = paxos_open_internal("zone_files", mode);
 	scan = systable_beginscan(*rel, InvalidOid, false, SnapshotSelf, 0, NULL);
 	tuple = systable_getnext(scan);
 	if (HeapTupleIsValid(tuple))
@@ -120,8 +117,7 @@ release_known(void)
 
 	if (HeapTupleIsValid(tuple))
 		release = TextDatumGetCString(heap_getattr(tuple, 1, RelationGetDescr(rel), &isnull));
-	if (rel != NULL)
-		table_close(rel, AccessShareLock);
+	table_close(rel, AccessShareLock);
 	return release;
 }
 
@@ -132,8 +128,6 @@ paxos_zones_remember(void)
 	HeapTuple old = find_row(ShareRowExclusiveLock, &rel);
 	char *release = release_now();
 
-	if (rel == NULL)
-		return;
 	if (HeapTupleIsValid(old))
 		CatalogTupleDelete(rel, &old->t_self);
 	if (release != NULL)

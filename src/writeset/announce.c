@@ -287,7 +287,6 @@ describe(PaxosCaptureTable *t)
 	bool has_trigger;
 	Oid pk;
 
-	paxos_row_locks_require(rel);
 	has_trigger = is_captured_by_trigger(rel, table_id, t->has_trigger);
 	keys = paxos_keys_of(rel, table_id);
 	pk = PaxosPrimaryKeyIndex(rel);

@@ -22,7 +22,6 @@
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
-#include "base/version.h"
 #include "command/ddl_option.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/catalog/row_type.h"
@@ -166,12 +165,6 @@ paxos_row_types_need(PaxosDdlOp *op, Oid table)
 
 		if (paxos_row_type_trouble(source) != NULL)
 			continue; /* that of a local extension, or rejected elsewhere */
-		if (!paxos_version_reached(PAXOS_VERSION_1_4))
-			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-							errmsg("a column cannot have the row type of table \"%s\" yet",
-								   get_rel_name(source)),
-							errdetail("That needs version 1.4 on all members."),
-							errhint("Finish the upgrade first.")));
 		if (op->n_settings >= MAX_SOURCES)
 			ereport(ERROR, (errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
 							errmsg("the statement uses the row types of too many tables")));

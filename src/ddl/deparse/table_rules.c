@@ -39,7 +39,6 @@
 #include "base/address_list.h"
 #include "base/compat.h"
 #include "base/error.h"
-#include "base/version.h"
 #include "command/command.h"
 #include "ddl/bindings/altered_built_in.h"
 #include "ddl/bindings/reparse.h"
@@ -68,15 +67,6 @@ paxos_ddl_not_supported(const char *what, const char *hint)
 	ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					errmsg("%s is not supported for a consensus table", what),
 					hint ? errhint("%s", hint) : 0));
-}
-
-void
-paxos_ddl_require_version_1_4(const char *what)
-{
-	if (!paxos_version_reached(PAXOS_VERSION_1_4))
-		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("%s requires version 1.4 of paxos_ext on all members", what),
-						errhint("Upgrade all members first.")));
 }
 
 /* ------------------------------------------------------------------
@@ -327,22 +317,6 @@ check_column_types(Oid relid)
 	table_close(rel, NoLock);
 }
 
-/* Version 1.3 would search the index of such a primary key as if it were a B-tree. */
-static void
-check_temporal_keys(Oid relid)
-{
-	static const char types[] = {CONSTRAINT_PRIMARY, CONSTRAINT_UNIQUE, '\0'};
-	ListCell *lc;
-
-	foreach (lc, paxos_constraints_of(relid, types))
-	{
-		const FormData_pg_constraint *con = (Form_pg_constraint) GETSTRUCT((HeapTuple) lfirst(lc));
-
-		if (PaxosWithoutOverlaps(con))
-			paxos_ddl_require_version_1_4("WITHOUT OVERLAPS");
-	}
-}
-
 /* The others have statements of their own, which check them. */
 static bool
 is_in_definition(const ObjectAddress *part)
@@ -553,7 +527,6 @@ paxos_ddl_check_dependencies(PaxosDdlOp *op, Oid relid, const List *suspects)
 	need_collations_within(op, get_rel_type_id(relid));
 	paxos_origin_only_check_domains(relid);
 	check_column_types(relid);
-	check_temporal_keys(relid);
 	paxos_code_check_table(op, relid);
 	paxos_portable_check_table(relid, suspects);
 	op->may_take_long |= paxos_portable_table_takes_long(relid);

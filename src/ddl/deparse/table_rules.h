@@ -14,9 +14,6 @@
 /* 0A000: "... is not supported for a consensus table"; hint may be NULL. */
 extern void paxos_ddl_not_supported(const char *what, const char *hint) pg_attribute_noreturn();
 
-/* 55000 while a member runs an older version, which would not execute it as the others do. */
-extern void paxos_ddl_require_version_1_4(const char *what);
-
 /* 0A000 if other nodes may order by it otherwise. */
 extern void paxos_ddl_check_collation(const char *column, Oid collation);
 

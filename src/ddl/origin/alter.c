@@ -140,8 +140,6 @@ check_clause(PaxosAlter *s, const AlterTableCmd *cmd)
 		paxos_fkey_check_drop_derived(s->table, cmd->name);
 	else if (cmd->subtype == AT_AlterColumnType)
 		send_settings(s);
-	else if (PaxosSetsExpression(cmd))
-		paxos_ddl_require_version_1_4("SET EXPRESSION");
 	else if (cmd->subtype == AT_SetAccessMethod)
 		paxos_refuse(s->table, "SET ACCESS METHOD together with other clauses",
 					 "Use a separate statement.");

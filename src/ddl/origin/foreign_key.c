@@ -434,8 +434,6 @@ try_key(PaxosAlter *s, PaxosUtility *u, void *arg)
 bool
 paxos_fkey_alter(PaxosAlter *s, AlterTableStmt *stmt)
 {
-	if (PaxosAltersEnforcement(linitial_node(AlterTableCmd, stmt->cmds)))
-		paxos_ddl_require_version_1_4("ALTER CONSTRAINT ... ENFORCED");
 	s->op.kind = PAXOS_DDL_FOREIGN_KEY;
 	s->op.owner = GetUserNameFromId(GetUserId(), false);
 	return paxos_alter_try(s, AlterTableGetLockLevel(stmt->cmds), false, try_key, stmt) &&

@@ -807,18 +807,6 @@ paxos_ddl_ask_members(const char *schema, const char *owner, int64 table_id, Lis
 		"are created on all nodes.");
 }
 
-void
-paxos_ddl_ask_for_own_table(const char *name)
-{
-	const char *params[4];
-
-	params[3] = psprintf("%s.%s", PAXOS_SCHEMA, name);
-	(void) ask_members("SELECT pg_catalog.format('table %s does not exist', $4::pg_catalog.text) "
-					   "FROM (SELECT $1::pg_catalog.uuid, $2::int, $3::int) AS caller "
-					   "WHERE pg_catalog.to_regclass($4) IS NULL",
-					   params, lengthof(params), "Run ALTER EXTENSION paxos_ext UPDATE there.");
-}
-
 bool
 paxos_ddl_all_answer_true(const char *function)
 {
@@ -913,33 +901,20 @@ paxos_ddl_ask_to_try(const PaxosDdlOp *op)
 		params, lengthof(params), local_object_hint);
 }
 
-static bool
-ask_extensions(List *extensions, const char *hint)
+void
+paxos_ddl_ask_extensions(List *extensions)
 {
 	const char *params[4];
 
 	/* Every node has a replicated one at the slot. */
 	extensions = list_difference_oid(extensions, paxos_replicated_extensions());
 	if (extensions == NIL)
-		return true;
+		return;
 	params[3] = names_as_text(paxos_extension_describe(extensions));
-	return ask_members(
+	(void) ask_members(
 		"SELECT paxos.check_extensions($1::pg_catalog.uuid, $2::int, $3::int, $4::text[])", params,
-		lengthof(params), hint);
-}
-
-void
-paxos_ddl_ask_extensions(List *extensions)
-{
-	(void) ask_extensions(extensions,
-						  "Create the extension on that node, with the same version and in the "
-						  "same schema.");
-}
-
-bool
-paxos_ddl_all_have_extensions(List *extensions)
-{
-	return ask_extensions(extensions, NULL);
+		lengthof(params),
+		"Create the extension on that node, with the same version and in the same schema.");
 }
 
 void

@@ -32,14 +32,8 @@ extern void paxos_ddl_ask_target_schemas(const struct PaxosDdlOp *op);
 /* An expression that says why a member's schema of this name must not get an object of that owner, or is null. */
 extern char *paxos_ddl_schema_objection(const char *schema, const char *owner);
 
-/* As paxos_ddl_ask_members(), of one of the extension's own tables, which an older script lacks. */
-extern void paxos_ddl_ask_for_own_table(const char *name);
-
-/* The same of extensions, by OID: also if it has another version, or has it elsewhere. */
+/* As paxos_ddl_ask_members(), of extensions, by OID: also if it has another version, or has it elsewhere. */
 extern void paxos_ddl_ask_extensions(List *extensions);
-
-/* The same without an error. */
-extern bool paxos_ddl_all_have_extensions(List *extensions);
 
 /* The same of collations in pg_catalog, by OID.  The list can be empty. */
 extern void paxos_ddl_ask_collations(List *collations);

@@ -11,10 +11,7 @@
 
 #include "utils/builtins.h"
 
-#include "base/command_text.h"
 #include "base/compat.h"
-#include "base/error.h"
-#include "base/version.h"
 #include "command/ddl_option.h"
 #include "ddl/apply/not_null.h"
 #include "ddl/origin/not_null.h"
@@ -61,85 +58,7 @@ add_option(PaxosDdlOp *op, const char *name, const char *value)
 void
 paxos_not_null_tried(PaxosDdlOp *op)
 {
-	char *description = paxos_not_null_describe(op);
-
-	if (description != NULL && paxos_version_reached(PAXOS_VERSION_1_4))
-		add_option(op, PAXOS_OPTION_NOT_NULL_AFTER, description);
-}
-
-static bool
-is_not_null(const PaxosDdlOp *op, const char *name)
-{
-	ListCell *lh;
-	ListCell *lc;
-
-	foreach (lh, name != NULL ? paxos_not_null_holders(op) : NIL)
-	{
-		foreach (lc, paxos_not_nulls(lfirst(lh)))
-		{
-			if (strcmp(((PaxosNotNull *) lfirst(lc))->name, name) == 0)
-				return true;
-		}
-	}
-	return false;
-}
-
-static bool
-clause_needs_1_4(const PaxosDdlOp *op, const AlterTableCmd *cmd)
-{
-	const Constraint *c = (Constraint *) cmd->def;
-
-	if (cmd->subtype == AT_AddConstraint)
-		return c->contype == CONSTR_NOTNULL && (c->skip_validation || c->is_no_inherit);
-	if (cmd->subtype == AT_AlterConstraint)
-		return is_not_null(op, ((PaxosAlterConstraint *) cmd->def)->conname);
-	return (cmd->subtype == AT_DropConstraint || cmd->subtype == AT_ValidateConstraint) &&
-		   is_not_null(op, cmd->name);
-}
-
-/* On a node of version 1.3 the name can mean another column, and its snapshots lack NOT VALID and NO INHERIT. */
-static bool
-needs_1_4(const PaxosDdlOp *op, const Node *stmt)
-{
-	const RenameStmt *rename = (const RenameStmt *) stmt;
-	const CommentStmt *comment = (const CommentStmt *) stmt;
-	ListCell *lc;
-
-	if (IsA(stmt, AlterDomainStmt))
-		return is_not_null(op, ((const AlterDomainStmt *) stmt)->name);
-	if (IsA(stmt, RenameStmt))
-		return (rename->renameType == OBJECT_TABCONSTRAINT ||
-				rename->renameType == OBJECT_DOMCONSTRAINT) &&
-			   is_not_null(op, rename->subname);
-	if (IsA(stmt, CommentStmt))
-		return (comment->objtype == OBJECT_TABCONSTRAINT ||
-				comment->objtype == OBJECT_DOMCONSTRAINT) &&
-			   is_not_null(op, strVal(llast(castNode(List, comment->object))));
-	foreach (lc, IsA(stmt, AlterTableStmt) ? ((const AlterTableStmt *) stmt)->cmds : NIL)
-	{
-		if (clause_needs_1_4(op, lfirst_node(AlterTableCmd, lc)))
-			return true;
-	}
-	return false;
-}
-
-static void
-check_older_members(const PaxosDdlOp *op)
-{
-	ListCell *lc;
-
-	foreach (lc, paxos_parse_command_text(op->sql))
-	{
-		if (needs_1_4(op, lfirst_node(RawStmt, lc)->stmt) &&
-			!paxos_version_reached(PAXOS_VERSION_1_4))
-			ereport(ERROR,
-					(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-					 errmsg("this statement about a not-null constraint needs paxos_ext 1.4 on all "
-							"members"),
-					 errdetail("Version 1.3 does not replicate the names and properties of such "
-							   "constraints."),
-					 errhint("Use SET NOT NULL or DROP NOT NULL, or upgrade all members first.")));
-	}
+	add_option(op, PAXOS_OPTION_NOT_NULL_AFTER, paxos_not_null_describe(op));
 }
 
 /* Can its result depend on the constraints that exist? */
@@ -158,10 +77,6 @@ paxos_not_null_send(PaxosDdlOp *op)
 	bool meets = meets_constraints(op);
 
 	if (!meets && op->kind != PAXOS_DDL_CREATE_TABLE && op->kind != PAXOS_DDL_CREATE_OBJECT)
-		return;
-	if (meets && paxos_version_in_use() < PAXOS_VERSION_1_4)
-		check_older_members(op);
-	if (paxos_version_in_use() < PAXOS_VERSION_1_4)
 		return;
 	if (meets)
 		add_option(op, PAXOS_OPTION_NOT_NULL_BEFORE, paxos_not_null_describe(op));

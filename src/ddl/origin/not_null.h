@@ -13,7 +13,7 @@ extern void paxos_deparse_not_null_clause(PaxosAlter *s, StringInfo out, const A
 /* In the trial of a statement that can create constraints, after it: the command gets them as they are now. */
 extern void paxos_not_null_tried(PaxosDdlOp *op);
 
-/* The same before the command is sent.  Raises 55000 if it depends on that, and a member runs version 1.3. */
+/* The same before the command is sent. */
 extern void paxos_not_null_send(PaxosDdlOp *op);
 
 #endif /* PAXOS_DDL_ORIGIN_NOT_NULL_H */

@@ -33,7 +33,6 @@
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
-#include "base/version.h"
 #include "command/command.h"
 #include "ddl/origin/propagate.h"
 #include "session/fitness.h"
@@ -166,9 +165,9 @@ answer_announcement(px_node from, px_slot slot)
 	paxos_use_note();
 	paxos_wake_learner();
 	put_slot(message + MESSAGE_BYTES, slot);
-	(void) paxos_mailbox_reply(
-		from, PAXOS_MAIL_DDL, encode(message, is_stale() ? STALE_ANSWER : ANSWER, applied),
-		paxos_version_with(from) >= PAXOS_VERSION_1_4 ? LONG_MESSAGE_BYTES : MESSAGE_BYTES);
+	(void) paxos_mailbox_reply(from, PAXOS_MAIL_DDL,
+							   encode(message, is_stale() ? STALE_ANSWER : ANSWER, applied),
+							   LONG_MESSAGE_BYTES);
 }
 
 void
@@ -407,17 +406,13 @@ paxos_ddl_propagate(void)
 {
 	px_slot slot;
 	List *unconfirmed;
-	bool can_record;
 
 	if (!committed)
 		return;
 	committed = false;
-
-	/* Before the wait: a node that leaves its cluster meanwhile knows no version. */
-	can_record = paxos_version_in_use() >= PAXOS_VERSION_1_4;
 	slot = paxos_acceptor_look().chosen;
 	unconfirmed = paxos_ddl_await_members(slot, election_timeout_us());
-	if (unconfirmed != NIL && can_record)
+	if (unconfirmed != NIL)
 		record_missed(slot, unconfirmed);
 	list_free(unconfirmed);
 }

@@ -56,7 +56,6 @@
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/flag.h"
-#include "base/version.h"
 #include "ddl/apply/alter.h"
 #include "ddl/apply/origin_only.h"
 #include "ddl/origin/retry.h"
@@ -171,8 +170,7 @@ paxos_rewrite_end_step(const List *rewritten)
 	PaxosSetStep step = {0};
 	Size bytes;
 
-	if (set == NULL || !set->in_order || !paxos_version_reached(PAXOS_VERSION_1_4) ||
-		!paxos_writeset_rows_so_far(set, &step.rows, &bytes))
+	if (set == NULL || !set->in_order || !paxos_writeset_rows_so_far(set, &step.rows, &bytes))
 		return;
 	for (int i = 0; i < step.rows.n_tables; i++)
 	{

@@ -1,0 +1,4 @@
+-- 05-unused.sql
+--    What nothing calls any more.
+
+DROP FUNCTION paxos.refresh_sequence(regclass);
