@@ -1,4 +1,4 @@
-# What bench/replicated measures; see there.
+# What bench/relaxed measures; see there.
 use strict;
 use warnings;
 use Bench qw(quantile);
