@@ -412,6 +412,45 @@ sub misses_the_log
 
 =pod
 
+overtake(node, first, other node, second): the second statement builds its command
+before the first has run, and gets behind it in the log.  Neither node applies anything in between.  Both
+take local locks and read locally, or else one would wait for the other.  Returns the result of the second, as try() does.
+
+start_overtaken(...): the same, but returns a handle of the second for finish_sql().
+
+=cut
+
+sub overtake
+{
+	my ($self, $winner, $first, $loser, $second) = @_;
+	return $loser->finish_sql($self->start_overtaken($winner, $first, $loser, $second));
+}
+
+sub start_overtaken
+{
+	my ($self, $winner, $first, $loser, $second) = @_;
+	my @local = (options => '-c paxos.row_locks=local -c paxos.read_consistency=local');
+	$winner->sql('SELECT paxos_transfer_leadership(node_id) FROM paxos.status') if $self->await_followers == $loser;
+	$self->await_followers;
+	my $slot = $self->await_equal;
+	my $proposer = $loser->worker_pid('proposer');
+	stand_still($proposer);
+	my $late = $loser->start_sql($second, @local);
+	$loser->poll_sql('SELECT queue_cells > 0 FROM paxos.stats');
+	my $send = sub {
+		my $started = $winner->start_sql($first, @local);
+		$winner->await_commands($slot);
+		kill 'CONT', $proposer;
+		$winner->await_commands($slot, 2);
+		return $started;
+	};
+	my $r = $winner->finish_sql($loser->held_back(sub { $winner->held_back($send) }));
+	croak "node $winner->{number}: $first\n$r->{err}" if !$r->{ok};
+	return $late;
+}
+
+=pod
+
 start_load(statement => SQL with $1 and $2, clients => per node, nodes => [..],
 seconds =>, max =>): writers in the background.  Returns a handle; finish(handle)
 ends them and returns the records, [client, operation, outcome, started, ended, detail].
@@ -1073,7 +1112,7 @@ who knows the catalogs can.
 sub tamper
 {
 	my ($self, $table, $sql) = @_;
-	return $self->sql("SET allow_system_table_mods = on;
+	return $self->sql("SET allow_system_table_mods = on; SET paxos.read_consistency = local;
 		UPDATE pg_class SET relam = (SELECT oid FROM pg_am WHERE amname = 'heap') WHERE oid = '$table'::regclass;
 		UPDATE pg_trigger SET tgenabled = 'D' WHERE tgrelid = '$table'::regclass;
 		$sql;

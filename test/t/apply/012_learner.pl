@@ -17,8 +17,11 @@ my $add = "SELECT (current->>'n')::int FROM paxos_update_if('t', '{\"id\": 1}', 
 
 # --- Locks of local sessions (paxos_lock_for_apply). --------------------------
 
-# Idle in transaction: makes way, and hears of it at its next statement.
+# Only local locks can be in the learner's way.
 my $s = $n->session;
+$s->query('SET paxos.row_locks = local');
+
+# Idle in transaction: makes way, and hears of it at its next statement.
 $s->query("BEGIN; LOCK TABLE t IN SHARE MODE");
 is($leader->sql($add), 1, 'a write while a session of another node holds a table lock');
 $n->poll_sql("SELECT n FROM t WHERE id = 1", 1);

@@ -7,7 +7,7 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 1);
+my $c = PaxosCluster->new(nodes => 1, conf => "paxos.election_timeout = '20s'");
 my ($n) = $c->nodes;
 
 # The next command is applied: the one before it was no poison.
@@ -18,13 +18,14 @@ sub goes_on
 }
 
 # Statements issued while the learner stands still, so that each is tried before
-# any of the others has taken effect.
+# any of the others has taken effect.  That takes local locks and reads, and a node that
+# does not count as stale, as it does after half an election timeout.
 sub at_once
 {
 	my (@sql) = @_;
 	my $pid = $n->sql("SELECT pid FROM pg_stat_activity WHERE backend_type = 'paxos learner'");
 	PaxosCluster::stand_still($pid);
-	my @h = map { $n->start_sql($_) } @sql;
+	my @h = map { $n->start_sql($_, options => '-c paxos.row_locks=local -c paxos.read_consistency=local') } @sql;
 	my @r;
 	my $ok = eval {
 		PaxosCluster::poll('all are sent', sub {

@@ -1,10 +1,11 @@
 # No temporary object stops its node for longer than paxos.lag_timeout (src/learner/temporary.c).
+# With paxos.row_locks = local, an object can get a temporary user while DDL on it is open.
 use strict;
 use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 3, conf => "paxos.lag_timeout = 200ms\npaxos.table_locks = local\nautovacuum = off");
+my $c = PaxosCluster->new(nodes => 3, conf => "paxos.lag_timeout = 200ms\npaxos.row_locks = local\nautovacuum = off");
 $c->await_followers;
 my ($n1, $n2) = $c->nodes;
 $n1->sql('SELECT paxos_replicate_database()');

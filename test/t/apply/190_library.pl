@@ -89,7 +89,7 @@ for my $n ($by_call, $by_hand, $c->node($leader->id))
 	  for "INSERT INTO guest VALUES ('tom1', 1)", "BEGIN; INSERT INTO guest VALUES ('tom1', 1)", "SELECT paxos_delete_if('guest', '{\"name\": \"tom1\"}', '{}')";
 	is($other->sql("UPDATE guest SET n = $round WHERE name = 'zoe250' RETURNING n"), $round, 'the others can');
 	$n->poll_sql("SELECT stuck AND stuck_why ~ 'may be out of order.*paxos_rebuild_text' FROM paxos.status");
-	is($n->sql("SELECT count(*) FROM guest WHERE n = $round"), 0, "$id applies nothing to it");
+	is($n->sql("SET paxos.read_consistency = local; SELECT count(*) FROM guest WHERE n = $round"), 0, "$id applies nothing to it");
 	my $chosen = $other->sql("SELECT chosen FROM paxos.status");
 	$n->poll_sql("SELECT chosen >= $chosen FROM paxos.status");
 	pass("$id votes");

@@ -64,7 +64,7 @@ $n->restart;
 $n->poll_sql("SELECT string_agg(alarm, ', ' ORDER BY alarm) FROM paxos.alarms", 'no keeper, no proposer');
 like($n->sql("SELECT hint FROM paxos.alarms"), qr/max_worker_processes/, 'a node without a proposer says what may be the reason');
 $leader->sql("SELECT paxos_kv_put('room', '2')");
-$n->poll_sql("SELECT value FROM paxos.kv WHERE key = 'room'", 2);
+$n->poll_sql("SET paxos.read_consistency = local; SELECT value FROM paxos.kv WHERE key = 'room'", 2);
 pass('and it follows the others');
 offer($n);
 $n->conf("max_worker_processes = 8");

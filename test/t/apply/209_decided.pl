@@ -26,7 +26,7 @@ for my $case (
 	$n3->tamper('t', "INSERT INTO t VALUES ($id + 2, $id)");
 	$n1->sql('BEGIN; ' . sprintf($sql, $id) . '; COMMIT');
 	$n3->poll_sql('SELECT stuck FROM paxos.status');
-	is($n3->sql("SELECT count(*) FROM t WHERE id = $id + 1"), 0, "$name: node 3 waits");
+	is($n3->sql("SET paxos.read_consistency = local; SELECT count(*) FROM t WHERE id = $id + 1"), 0, "$name: node 3 waits");
 	like($n3->sql('SELECT stuck_why FROM paxos.status'), qr/duplicate key|violates|violated/, 'and says why');
 	is($n2->sql("SELECT count(*) FROM t WHERE id = $id + 1"), 1, 'the others go on');
 	$n3->tamper('t', "DELETE FROM t WHERE id = $id + 2");

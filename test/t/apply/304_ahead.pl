@@ -1,5 +1,5 @@
 # A learner carries a slot out while it is being decided (learner/ahead.c).  Nothing of that shows unless
-# this very value is chosen.
+# this very value is chosen.  The leader has no majority meanwhile, so locks and reads are local.
 #
 # Fails without each of these:
 #	the value that is chosen is compared ("another value is chosen: the work is rolled back")
@@ -10,7 +10,7 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 3, conf => 'paxos.trace = roles');
+my $c = PaxosCluster->new(nodes => 3, conf => "paxos.trace = roles\npaxos.row_locks = local\npaxos.read_consistency = local");
 $c->node(1)->sql($_) for 'CREATE TABLE t (id int PRIMARY KEY, n int) USING paxos', 'INSERT INTO t VALUES (1, 0)';
 my $add = 'UPDATE t SET n = n + 1 WHERE id = 1';
 my $at_work = "SELECT backend_xid IS NOT NULL FROM pg_stat_activity WHERE backend_type = 'paxos learner'";

@@ -55,6 +55,7 @@ inject('54001', @all);
 my $leader = $c->await_leader;
 my ($follower) = grep { $_ != $leader } @all;
 my @sessions = map { $follower->session } 1 .. 4;
+$_->query('SET paxos.row_locks = local') for @sessions;    # or those of one row would take turns
 my @statements = ("UPDATE t SET v = v || '+' WHERE id = 2", poison(), poison(), "UPDATE t SET v = v || '+' WHERE id = 3");
 my $from = $c->await_equal;
 my $proposer = $follower->worker_pid('proposer');
@@ -76,7 +77,7 @@ my $waiting = $n1->start_sql(poison());
 await_stuck(@all);
 $n2->fails("UPDATE t SET v = 'no' WHERE id = 2", '57P03', qr/node that is stuck.*injected failure/s,
 	'a stuck node refuses a keyed write, and says why');
-$n2->fails("SET paxos.read_consistency = local; BEGIN; UPDATE t SET v = 'no'; COMMIT", '57P03', qr/node that is stuck/,
+$n2->fails("SET paxos.read_consistency = local; BEGIN; UPDATE t SET v = 'no' WHERE id > 1; COMMIT", '57P03', qr/node that is stuck/,
 	'and a transaction');
 $n2->fails("SET paxos.statement_timeout = 100; SELECT paxos_barrier()", '57P03', qr/injected failure|not confirmed/,
 	'a read that has to wait ends, too');

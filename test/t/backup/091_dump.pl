@@ -55,18 +55,13 @@ like($dump, qr/CREATE INDEX seat_holder/, 'and the index');
 unlike($dump, qr/COPY paxos\.(log_entry|acceptor|node|replicated|configuration|request)/, 'what makes this server that node is not');
 unlike($dump, qr/CREATE TRIGGER (?!loud)/, 'nor is the backstop');
 
-# As it is, through plain psql.  (A node of the same number, so its sequences count the same.)
+# As it is, through plain psql.
 my $m = $new->node(2);
 $m->run('restore', 'psql', '-X', '-v', 'ON_ERROR_STOP=1', '-d', $m->conninfo, '-f', "$n->{dir}/dump.sql");
 is(dumped($m), $dump, 'psql restores the dump in a fresh cluster, where it is dumped the same');
 $new->same_everywhere("SELECT string_agg(regexp_replace(paxos_table_definition(relid), 'START WITH [0-9]+', ''), E'\\n' ORDER BY table_id) FROM paxos.tables", 'tables');
 $new->same_everywhere("SELECT count(*), sum(hashtext(t::text)) FROM $_ t", "rows of $_") for qw(hall ticket note count);
-is($new->node(1)->sql("SELECT count(*) FROM pg_sequence WHERE seqincrement = 32"), 5, 'each node has sequences of its own');
-for my $column (['hall', 'id'], ['ticket', 'id'], ['count', 'a'], ['count', 'b'], ['count', 'C d'])
-{
-	my ($table, $name) = @$column;
-	$_->sql("SELECT setval(pg_get_serial_sequence('$table', '$name'), (max(\"$name\") / 32 + 1) * 32 + node_id % 32) FROM $table, paxos.status GROUP BY node_id") for $new->nodes;
-}
+is($new->node(1)->sql("SELECT count(*) FROM pg_sequence WHERE paxos_sequence_mode(seqrelid) = 'ordered'"), 5, 'the sequences are replicated');
 for my $table ('hall', 'ticket', 'count')
 {
 	my $key = $table eq 'count' ? '"C d", b, a' : 'id';

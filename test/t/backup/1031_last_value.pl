@@ -37,10 +37,9 @@ $standby->start;
 cmp_ok($standby->sql($_), '>=', $drawn, "on a standby: $_") for @queries;
 $standby->stop;
 
-# Without transparent reads, nothing but the sequence makes these sessions wait.
+# ---- on a node that lags ----
 my ($monitor, @readers) = map { $follower->session } 0 .. @queries;
 $monitor->query('SELECT paxos_barrier(); SET paxos.read_consistency = local');
-$_->query('SET paxos.transparent_reads = off') for @readers;
 $follower->held_back(sub {
 	$leader->sql(q{SELECT setval('s', 1000)});
 	$drawn = draw(1);

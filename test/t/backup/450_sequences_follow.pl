@@ -1,11 +1,11 @@
-# Every node moves its sequences past the numbers that it applies (src/sequences/follow.c).
+# Every node moves its interleaved sequences past the numbers that it applies (src/sequences/follow.c).
 use strict;
 use warnings;
 use PaxosCluster;
 use PaxosSchema;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 3);
+my $c = PaxosCluster->new(nodes => 3, conf => 'paxos.sequences = interleaved');
 $c->await_followers;
 my ($n1, $n2, $n3) = $c->nodes;
 
@@ -104,9 +104,9 @@ $n1->sql('INSERT INTO small (v) SELECT generate_series(1, 900)');
 cmp_ok($n2->sql_after_barrier("SELECT nextval('small_id_seq')"), '>', 28800, 'a sequence that is nearly used up');
 $n1->sql('DELETE FROM serial_key WHERE v IS NULL; DELETE FROM descending WHERE v IS NULL; DELETE FROM decimal_key WHERE v IS NULL');
 
-# A transaction that alters the sequence is not in the learner's way.
+# A transaction that alters the sequence, with local locks, is not in the learner's way.
 my $session = $n2->session;
-$session->query('SELECT paxos_barrier(); BEGIN; ALTER SEQUENCE up CACHE 1');
+$session->query('SET paxos.row_locks = local; SELECT paxos_barrier(); BEGIN; ALTER SEQUENCE up CACHE 1');
 $n1->sql('INSERT INTO free (v) VALUES (7)');
 $n2->poll_sql('SELECT count(*) = 1 FROM free WHERE v = 7');
 is($session->query('SELECT 1'), '1', 'rows are applied beside ALTER SEQUENCE');

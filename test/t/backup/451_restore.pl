@@ -75,7 +75,9 @@ my $restored = PaxosSchema::schema_of($n2);
 s/START WITH \d+// for values %$schema, values %$restored;
 is_deeply($restored, $schema, 'and it is the one that was dumped');
 
-# The dump of a node whose sequence is behind the rows, as version 1.1 makes it.
+# The dump of a node whose interleaved sequence is behind the rows, as version 1.1 makes it.
+$n1->sql('ALTER DATABASE postgres SET paxos.sequences = interleaved');
+$n1->sql("SELECT paxos_set_sequence_mode('${_}_id_seq', 'interleaved')") for qw(customer visit);
 $n3->sql_after_barrier("SELECT setval('customer_id_seq', 1, false), setval('visit_id_seq', 1, false)");
 round_trip('a sequence behind its rows', $n3, $n1, 'tables', [ @some, '--clean' ], 'psql');
 

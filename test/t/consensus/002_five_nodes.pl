@@ -36,7 +36,9 @@ for my $try (1 .. 3)
 }
 my $r = $two[0]->try("SET paxos.statement_timeout = '1s'; SELECT paxos_kv_get('k')");
 is($r->{sqlstate}, '57P03', 'a linearizable read is refused too') or diag "$r->{out} $r->{err}";
-is($two[0]->sql("SELECT value FROM paxos.kv WHERE key = 'k'"), '1', 'a plain SELECT answers with what this node has');
+my $select = "SELECT value FROM paxos.kv WHERE key = 'k'";
+is($two[0]->try("SET paxos.statement_timeout = '1s'; $select")->{sqlstate}, '57P03', 'and so is a plain SELECT');
+is($two[0]->sql("SET paxos.read_consistency = local; $select"), '1', 'a local read answers with what this node has');
 
 $one->start;
 ok($c->await_leader, 'a third one started: a leader again');

@@ -93,7 +93,8 @@ set_timeout('1s');
 
 # ---- a full queue -----------------------------------------------------------------------------
 # (session/queue.c, the hard limit of the area)  Without a leader the commands stay in
-# the queue; the one that finds no room is told so, and cancelled ones give it back.
+# the queue; the one that finds no room is told so, and cancelled ones give it back.  They would not
+# get that far if they had to wait for a row lock.
 $leader = $c->await_followers;
 my @others = grep { $_ != $leader } $c->nodes;
 $_->kill9 for @others;
@@ -101,11 +102,11 @@ $leader->poll_sql("SELECT leader IS NULL OR leader = 0 FROM paxos.status");
 my @sessions = map { $leader->session } 1 .. 14;
 for my $s (@sessions)
 {
-	$s->query("SET paxos.statement_timeout = 0");
+	$s->query("SET paxos.row_locks = local; SET paxos.statement_timeout = 0");
 	$s->ask("SELECT applied FROM paxos_insert_if_not_exists('paxos.kv', jsonb_build_object('key', 'full $s->{pid}', 'value', repeat('x', 900000)))");
 }
 $leader->poll_sql("SELECT count(*) = 14 FROM pg_stat_activity WHERE query ^@ 'SELECT applied' AND wait_event_type = 'Extension'");
-my $further = "SET paxos.statement_timeout = '300ms'; SELECT applied FROM paxos_insert_if_not_exists('paxos.kv', jsonb_build_object('key', 'room', 'value', repeat('x', 900000)))";
+my $further = "SET paxos.row_locks = local; SET paxos.statement_timeout = '300ms'; SELECT applied FROM paxos_insert_if_not_exists('paxos.kv', jsonb_build_object('key', 'room', 'value', repeat('x', 900000)))";
 is($leader->try($further)->{sqlstate}, '53400', 'a command that finds the queue full is refused');
 cmp_ok($leader->sql('SELECT queue_bytes FROM paxos.stats'), '>=', 4 * 900000, 'while others wait in it');
 for my $s (@sessions)

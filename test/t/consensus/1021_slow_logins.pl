@@ -30,7 +30,7 @@ $new->conf('pre_auth_delay = 60');
 my $observer = $new->session;
 $new->reload;
 PaxosCluster::poll('the new delay', sub { $observer->query('SHOW pre_auth_delay') eq '1min' });
-ok($n1->try(q{SET statement_timeout = '30s'; SET paxos.table_locks = cluster; BEGIN; LOCK TABLE t; COMMIT})->{ok},
+ok($n1->try(q{SET statement_timeout = '30s'; BEGIN; LOCK TABLE t; COMMIT})->{ok},
 	'a table lock, which stops writers, does not wait for a slow login');
 
 $new->sigstop;

@@ -1,5 +1,6 @@
 # The process that receives a follower's request for a read index answers it, without the leader's proposer
-# (protocol.md section 9); and paxos.forward_batches() takes nothing that is no Forward.
+# (protocol.md section 9); and paxos.forward_batches() takes nothing that is no Forward.  Without read leases, each
+# read makes such a request.
 #
 # Fails without read_at_once() in acceptor/forward.c.
 use strict;
@@ -7,7 +8,7 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 3);
+my $c = PaxosCluster->new(nodes => 3, conf => 'paxos.lease_reads = off');
 $c->await_followers;
 for my $node ($c->nodes)
 {
@@ -17,12 +18,11 @@ for my $node ($c->nodes)
 }
 my $leader = $c->await_followers;
 my ($follower, $other) = grep { $_ != $leader } $c->nodes;
-my $read = "SET paxos.read_consistency = linearizable; SELECT value FROM paxos.kv WHERE key = 'a'";
+my $read = "SELECT value FROM paxos.kv WHERE key = 'a'";
 $follower->sql("SELECT paxos_kv_put('a', '0')");
 
 # A follower that the slot has not reached yet must not take an index without it.
 my ($writer, $reader) = ($leader->session, $follower->session);
-$reader->query('SET paxos.read_consistency = linearizable');
 my $stale = 0;
 for my $i (1 .. 200)
 {

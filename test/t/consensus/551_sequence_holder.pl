@@ -4,7 +4,7 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $cluster = PaxosCluster->new(nodes => 3, relay => 1, conf => "paxos.sequences = 'ordered'\npaxos.ddl = 'database'");
+my $cluster = PaxosCluster->new(nodes => 3, relay => 1, conf => "paxos.ddl = 'database'");
 $cluster->await_followers;
 my ($one, $two, $three) = $cluster->nodes;
 $one->sql('CREATE SEQUENCE s; CREATE TABLE t (id serial PRIMARY KEY, node int)');
@@ -57,7 +57,7 @@ $cluster->cut([2], [ 1, 3 ]);
 rises($one, 'the others go on without a holder that is cut off');
 $two->fails("SET paxos.statement_timeout = '300ms'; SELECT nextval('s')",
 	'57P03', qr/not confirmed/, 'which has stopped handing out its lower numbers');
-like($two->sql('SELECT last_value FROM t_id_seq'), qr/^\d+$/, 'but can still be dumped');
+like($two->sql('SET paxos.read_consistency = local; SELECT last_value FROM t_id_seq'), qr/^\d+$/, 'but can still be dumped');
 $cluster->heal;
 rises($two, 'when it is back, it hands out none of them');
 

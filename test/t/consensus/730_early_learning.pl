@@ -3,14 +3,14 @@
 # is chosen.
 #
 # The relay sets a floor under each duration, and load can only add to it.  So a statement is repeated
-# until it has once been faster than the next larger number of message delays.
+# until it has once been faster than the next larger number of message delays.  Read leases are off, except where they are the subject.
 use strict;
 use warnings;
 use PaxosCluster;
 use Test::More;
 
 my $DELAY = 100;    # ms, in one direction
-my $conf = "paxos.election_timeout = '4s'\npaxos.heartbeat_interval = '50ms'\npaxos.connect_timeout = '10s'";
+my $conf = "paxos.election_timeout = '4s'\npaxos.heartbeat_interval = '50ms'\npaxos.connect_timeout = '10s'\npaxos.lease_reads = off";
 
 # Links between regions are delayed.
 sub regions

@@ -137,9 +137,9 @@ is($n1->sql("SELECT count(*) = count(DISTINCT id) FROM restless"), 't', 'serial 
 # ---- a session that sits on the table ---------------------------------------------------
 my $s = $n2->session;
 $s->query("BEGIN; SELECT count(*) FROM restless");
-$n1->sql("DROP TABLE restless");
+$n1->sql("SET paxos.row_locks = local; DROP TABLE restless");
 $n2->poll_sql("SELECT count(*) = 0 FROM pg_class WHERE relname = 'restless'");
-pass('a transaction left open on one node does not keep the table there');
+pass('with local locks, a transaction left open on one node does not keep the table there');
 $c->await_equal;
 
 PaxosSchema::same_after_snapshot($c);

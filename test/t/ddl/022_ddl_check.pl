@@ -95,7 +95,10 @@ $n1->fails($question =~ s/\d+, 2, 'place'/99, 2, 'place'/r, '0A000', qr/protocol
 $n1->fails($question =~ s/\{new\}/{}/r, '2202E', qr/one-dimensional/, 'a question without a name');
 
 # ---- behind -------------------------------------------------------------------------------
-# A member that has not heard of what has just been made is waited for, and else not asked.
+# A member that has not heard of what has just been made is waited for, and else not asked.  DDL waits an election
+# timeout for it to confirm.
+for my $n ($c->nodes) { $n->conf("paxos.election_timeout = '2s'"); $n->reload; }
+$_->poll_sql('SHOW paxos.election_timeout', '2s') for $c->nodes;
 $c->await_equal;
 for my $case ([ "CREATE SCHEMA young", "CREATE TABLE young.t (id int PRIMARY KEY) USING paxos" ],
 	[ "CREATE TABLE young.u (id int PRIMARY KEY) USING paxos", "CREATE VIEW young.v AS SELECT * FROM young.u" ])

@@ -67,42 +67,29 @@ is($n2->sql("SELECT count(*) FROM t WHERE later IS DISTINCT FROM 7"), 0, 'no row
 # ---- written for another definition --------------------------------------------------------
 $n1->sql("CREATE TABLE u (id int PRIMARY KEY, v int) USING paxos");
 $c->await_equal;
-my $h = $n2->held_back(sub {
-	$n1->sql("ALTER TABLE u ADD COLUMN w int NOT NULL DEFAULT 3");
-	my $h = $n2->start_sql("INSERT INTO u VALUES (1, 1)");
-	$n1->await_commands("(SELECT max(slot) FROM paxos.log WHERE description LIKE 'ALTER TABLE public.u%')");
-	return $h;
-});
-is($n2->finish_sql($h)->{sqlstate}, '00000', 'a statement written for another definition is planned again');
+is($c->overtake($n1, 'ALTER TABLE u ADD COLUMN w int NOT NULL DEFAULT 3', $n2, 'INSERT INTO u VALUES (1, 1)')->{sqlstate},
+	'00000', 'a statement written for another definition is planned again');
 is($n2->sql("DELETE FROM u RETURNING *"), '1|1|3', 'and takes effect once');
-$h = $n2->held_back(sub {
-	$n1->sql("ALTER TABLE u ADD COLUMN x int NOT NULL DEFAULT 4, DROP COLUMN v");
-	my $h = $n2->start_sql(q{SELECT paxos_upsert('u', '{"id": 2}', '00000000-0000-0000-0000-000000000002')});
-	$n1->await_commands("(SELECT max(slot) FROM paxos.log WHERE description LIKE 'ALTER TABLE public.u%')");
-	return $h;
-});
-is($n2->finish_sql($h)->{sqlstate}, '00000', 'a function makes the command anew, under its request id');
+my $upsert = q{SELECT paxos_upsert('u', '{"id": 2}', '00000000-0000-0000-0000-000000000002')};
+is($c->overtake($n1, 'ALTER TABLE u ADD COLUMN x int NOT NULL DEFAULT 4, DROP COLUMN v', $n2, $upsert)->{sqlstate},
+	'00000', 'a function makes the command anew, under its request id');
 is($n2->sql("SELECT u::text FROM u"), '(2,3,4)', 'with the defaults of what is there now');
 is($n2->sql("SELECT outcome FROM paxos_outcome('00000000-0000-0000-0000-000000000002')"), 'applied', 'and that is remembered');
 $c->same_everywhere("SELECT u::text FROM u", 'the same everywhere');
 
 # A statement can block the next DDL while it is planned again.  Its first command had no effect, so it starts over.
+# Only with local locks does DDL not wait for it.
+my $local = 'SET paxos.row_locks = local;';
 $_->sql('CREATE TABLE gate ()') for $c->nodes;
 $n1->sql(q{SET paxos.ddl = 'all';
 	CREATE FUNCTION pass_gate() RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN PERFORM FROM public.gate; RETURN 1; END'});
-$n1->sql('CREATE TABLE gated (id serial PRIMARY KEY, a int) USING paxos');
+$n1->sql('SET paxos.sequences = interleaved; CREATE TABLE gated (id serial PRIMARY KEY, a int) USING paxos');
 $c->await_equal;
 my $gate = $n2->session;
 $gate->query('BEGIN; LOCK gate');
-$h = $n2->held_back(sub {
-	$n1->sql('ALTER TABLE gated ADD COLUMN b int, ALTER COLUMN a SET DEFAULT pass_gate()');
-	my $slot = $n1->sql('SELECT applied FROM paxos.status');
-	my $insert = $n2->start_sql('INSERT INTO gated VALUES (1)');
-	$n1->await_commands($slot);
-	return $insert;
-});
+my $h = $c->start_overtaken($n1, 'ALTER TABLE gated ADD COLUMN b int, ALTER COLUMN a SET DEFAULT pass_gate()', $n2, 'INSERT INTO gated VALUES (1)');
 $n2->poll_sql("SELECT count(*) = 1 FROM pg_locks WHERE relation = 'gate'::regclass AND NOT granted");
-$n1->sql('ALTER TABLE gated ADD COLUMN c int');
+$n1->sql("$local ALTER TABLE gated ADD COLUMN c int");
 $n2->sql('SELECT paxos_barrier()');
 $gate->query('COMMIT');
 is($n2->finish_sql($h)->{sqlstate}, '00000', 'a statement outlasts DDL while it is planned again');
@@ -111,7 +98,7 @@ is($n2->finish_sql($h)->{sqlstate}, '00000', 'a statement outlasts DDL while it 
 $gate->query('BEGIN; LOCK gate');
 $h = $n2->start_sql(q{INSERT INTO gated (id, a) SELECT 10 + nextval('gated_id_seq'), length(query_to_xml('TABLE gate', false, false, '')::text)});
 $n2->poll_sql("SELECT count(*) = 1 FROM pg_locks WHERE relation = 'gate'::regclass AND NOT granted");
-$n1->sql('ALTER TABLE gated ALTER COLUMN id TYPE bigint');
+$n1->sql("$local ALTER TABLE gated ALTER COLUMN id TYPE bigint");
 $n2->sql('SELECT paxos_barrier()');
 $gate->query('COMMIT');
 is($n2->finish_sql($h)->{sqlstate}, '00000', 'and while it holds the lock on a sequence');
@@ -128,14 +115,7 @@ for my $case (
 	[ "DROP TABLE v", "ALTER TABLE v ADD COLUMN z int", '42P01', 'a table that goes' ])
 {
 	my ($first, $second, $state, $name) = @$case;
-	$h = $n3->held_back(sub {
-		$n1->sql($first);
-		my $slot = $n1->sql("SELECT applied FROM paxos.replicated");
-		my $h = $n3->start_sql($second);
-		$n1->await_commands($slot);
-		return $h;
-	});
-	is($n3->finish_sql($h)->{sqlstate}, $state, "$name: what PostgreSQL says");
+	is($c->overtake($n1, $first, $n3, $second)->{sqlstate}, $state, "$name: what PostgreSQL says");
 }
 $c->await_equal;
 

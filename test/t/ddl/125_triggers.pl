@@ -37,18 +37,11 @@ $n[0]->sql("CREATE TABLE totals (id int PRIMARY KEY, n bigint) USING paxos; INSE
 $c->await_equal;
 
 # One that came while an operation was on its way: the operation must not go by it.
-my $learner = $n[1]->worker_pid('learner');
-PaxosCluster::stand_still($learner);
-$n[0]->sql("CREATE TRIGGER stamp BEFORE INSERT OR UPDATE OF v ON item FOR EACH ROW WHEN (NEW.v >= 0) EXECUTE FUNCTION stamp()");
-my $s = $n[1]->session;
-$s->ask("SELECT applied FROM paxos_upsert('item', '{\"id\": 1}')");
-my $s2 = $n[1]->session;
-$s2->ask("INSERT INTO item VALUES (2)");
-$n[1]->poll_sql("SELECT wait_event_type = 'Extension' FROM pg_stat_activity WHERE pid = $_->{pid}") for $s, $s2;
-kill 'CONT', $learner;
-like($s->answer, qr/40001|0A000/, 'a function that was on its way when the trigger came');
-like($s2->answer, qr/40001|^$/, 'a statement that was');
-$_->close for $s, $s2;
+my $stamp = 'CREATE TRIGGER stamp BEFORE INSERT OR UPDATE OF v ON item FOR EACH ROW WHEN (NEW.v >= 0) EXECUTE FUNCTION stamp()';
+like($c->overtake($n[0], $stamp, $n[1], q{SELECT applied FROM paxos_upsert('item', '{"id": 1}')})->{sqlstate},
+	qr/40001|0A000/, 'a function that was on its way when the trigger came');
+$n[0]->sql('DROP TRIGGER stamp ON item');
+like($c->overtake($n[0], $stamp, $n[1], 'INSERT INTO item VALUES (2)')->{sqlstate}, qr/40001|00000/, 'a statement that was');
 $c->same_everywhere("SELECT count(*) FROM item WHERE by IS NULL", 'nothing has gone by it');
 is($n[0]->sql("SELECT count(*) FROM item WHERE by IS NULL"), '0', 'nothing at all');
 $n[0]->sql("DELETE FROM item");

@@ -80,9 +80,11 @@ $n[0]->fails("ALTER TABLE later ADD FOREIGN KEY (p) REFERENCES here", '0A000', q
 is($c->same_everywhere($keys, 'the keys after this') =~ tr/;//, 5, 'and all are there again');
 
 # A child on one node, its parent's end on another: whichever is first in the log, the
-# other is lost; both are on their way at once, so neither has seen the other.
+# other is lost; both are on their way at once, so neither has seen the other.  That takes local locks and reads.
+my $local = 'SET paxos.row_locks = local; SET paxos.read_consistency = local';
 my @s = map { $_->session } @n;
-for my $case (['INSERT INTO cascaded (p) VALUES (5)', 'DELETE FROM p WHERE id = 5'], ['DELETE FROM p WHERE id = 6', 'INSERT INTO cascaded (p) VALUES (6)'],
+$_->query($local) for @s;
+for my $case (['INSERT INTO cascaded VALUES (-5, 5)', 'DELETE FROM p WHERE id = 5'], ['DELETE FROM p WHERE id = 6', 'INSERT INTO cascaded VALUES (-6, 6)'],
 	['INSERT INTO plain VALUES (7, 7)', 'DELETE FROM p WHERE id = 7'], ['DELETE FROM p WHERE id = 8', 'INSERT INTO plain VALUES (8, 8)'],
 	['INSERT INTO plain VALUES (9, 9)', 'UPDATE p SET id = 90 WHERE id = 9'])
 {
@@ -90,7 +92,7 @@ for my $case (['INSERT INTO cascaded (p) VALUES (5)', 'DELETE FROM p WHERE id = 
 	$c->await_equal;
 	my $learner = $n[1]->worker_pid('learner');
 	PaxosCluster::stand_still($learner);
-	$n[0]->sql($first);
+	$n[0]->sql("$local; $first");
 	my $applied = $n[0]->sql("SELECT applied FROM paxos.replicated");
 	$s[1]->query("BEGIN");
 	is($s[1]->query($second), '', "$second: nothing is in its way here");
@@ -113,14 +115,15 @@ for my $further ('DELETE FROM p WHERE id = 41', 'SELECT FROM p WHERE id = 41 FOR
 	$c->await_equal;
 	like($s[1]->end, qr/40001/, "updated, and then $further: makes way");
 	$s[1] = $n[1]->session if !$s[1]->alive;
+	$s[1]->query($local);
 	is($c->same_everywhere($orphans, 'children without parents'), "plain|0\ncascaded|0\nnulled|0\nlater|0", 'there are none');
 }
 # What does not touch the key goes together with children.
 my $learner = $n[1]->worker_pid('learner');
 PaxosCluster::stand_still($learner);
-$n[0]->sql("UPDATE p SET v = v + 1 WHERE id = 1");
+$n[0]->sql("$local; UPDATE p SET v = v + 1 WHERE id = 1");
 my $applied = $n[0]->sql("SELECT applied FROM paxos.replicated");
-$s[1]->ask("INSERT INTO cascaded (p) VALUES (1)");
+$s[1]->ask("INSERT INTO cascaded VALUES (-1, 1)");
 $n[0]->await_commands($applied);
 kill 'CONT', $learner;
 is($s[1]->answer, '', 'a parent may change while a child comes');

@@ -76,13 +76,9 @@ is($c->same_everywhere("SELECT to_regclass('w') IS NULL", 'nothing'), 't', 'is i
 # ---- paxos_txn() written for another definition --------------------------------------------
 $n1->sql("CREATE TABLE u (id int PRIMARY KEY) USING paxos");
 $c->await_equal;
-$learner = $n2->worker_pid('learner');
-PaxosCluster::stand_still($learner);
-$n1->sql("ALTER TABLE u ADD COLUMN w int NOT NULL DEFAULT 3");
-my $h = $n2->start_sql(q{SELECT paxos_txn('[]', '[{"op": "insert", "table": "u", "row": {"id": 1}}]', '[]', '00000000-0000-0000-0000-000000000001')});
-$n1->await_commands("(SELECT max(slot) FROM paxos.log WHERE description LIKE 'ALTER TABLE public.u%')");
-kill 'CONT', $learner;
-is($n2->finish_sql($h)->{sqlstate}, '00000', 'paxos_txn() makes its command anew, under its request id');
+my $txn = q{SELECT paxos_txn('[]', '[{"op": "insert", "table": "u", "row": {"id": 1}}]', '[]', '00000000-0000-0000-0000-000000000001')};
+is($c->overtake($n1, 'ALTER TABLE u ADD COLUMN w int NOT NULL DEFAULT 3', $n2, $txn)->{sqlstate},
+	'00000', 'paxos_txn() makes its command anew, under its request id');
 is($c->same_everywhere("SELECT string_agg(u::text, '') FROM u", 'once'), '(1,3)', 'with the defaults of what is there now');
 is($n2->sql("SELECT outcome FROM paxos_outcome('00000000-0000-0000-0000-000000000001')"), 'applied', 'and that is remembered');
 $c->await_equal;

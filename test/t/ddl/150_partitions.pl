@@ -97,8 +97,10 @@ $n1->fails("UPDATE m4 SET region = 1 WHERE id = 4 AND region = 4", '23514', qr/p
 $c->same_everywhere($rows, 'rows are where they belong');
 is($n2->sql("SELECT string_agg(tableoid::regclass || ' ' || what, ', ' ORDER BY id) FROM m WHERE what <> 'x'"), 'm4 function, m3 leaf, m1 copied, rest_high met', 'those too that moved');
 
-# ---- from two nodes at once --------------------------------------------------------------------
-my ($s1, $s2) = ($n1->session, $n2->session);
+# ---- from two nodes at once, with local locks and reads ------------------------------------------
+my $local = 'SET paxos.row_locks = local; SET paxos.read_consistency = local';
+my $s1 = $n1->session;
+$s1->query($local);
 $n3->sql("INSERT INTO m VALUES (100, 1, 'moving')");
 $c->await_equal;
 for my $case (
@@ -116,7 +118,7 @@ for my $case (
 	my $h = $n1->held_back(sub {
 		$s1->query("BEGIN");
 		$s1->query($first =~ s/^BEGIN/SET TRANSACTION/r);
-		$n2->sql("BEGIN; $second; COMMIT");
+		$n2->sql("$local; BEGIN; $second; COMMIT");
 		$s1->ask("COMMIT");
 		return undef;
 	});
@@ -137,8 +139,8 @@ for my $depends ("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE; SELECT count(*) 
 	$c->await_equal;
 	$s1->query("BEGIN; $depends; INSERT INTO p VALUES ($next - 3)");
 	$n1->held_back(sub {
-		$n2->sql("CREATE TABLE p$next PARTITION OF p FOR VALUES IN ($next)");
-		$n2->sql("INSERT INTO p VALUES ($next)");
+		$n2->sql("$local; CREATE TABLE p$next PARTITION OF p FOR VALUES IN ($next)");
+		$n2->sql("$local; INSERT INTO p VALUES ($next)");
 		$s1->ask("COMMIT");
 	});
 	like($s1->answer, qr/4000[13]/, "a row in a new partition is seen: $depends");
@@ -156,7 +158,7 @@ for my $i (1 .. 20)
 {
 	$c->await_equal;
 	$holder->query("BEGIN; SELECT FROM paxos.replicated FOR UPDATE");
-	$n2->sql("CREATE TABLE p$next PARTITION OF p FOR VALUES IN ($next)");
+	$n2->sql("$local; CREATE TABLE p$next PARTITION OF p FOR VALUES IN ($next)");
 	my $learner = $n1->worker_pid('learner');
 	$n1->poll_sql("SELECT count(DISTINCT locktype) = 2 FROM pg_locks WHERE pid = $learner AND (relation = 'p'::regclass AND granted
 		OR locktype = 'transactionid' AND NOT granted AND waitstart < clock_timestamp() - interval '100 ms')");
@@ -172,7 +174,7 @@ for my $i (1 .. 20)
 ok($locked, 'LOCK TABLE waited for a new partition');
 $s1->query("INSERT INTO p VALUES (3)");
 $n1->held_back(sub {
-	$n2->sql("INSERT INTO p VALUES ($next)");
+	$n2->sql("$local; INSERT INTO p VALUES ($next)");
 	$s1->ask("COMMIT");
 });
 like($s1->answer, qr/4000[13]/, 'and is about that, too');
@@ -198,14 +200,7 @@ for my $case (
 	$c->await_equal;
 
 	# Its node does not know the definition yet, when the row is proposed behind it.
-	my $h = $n3->held_back(sub {
-		$n1->sql($first);
-		my $slot = $n1->sql("SELECT applied FROM paxos.replicated");
-		my $h = $n3->start_sql("BEGIN; $second; COMMIT");
-		$n1->await_commands($slot);
-		return $h;
-	});
-	my $r = $n3->finish_sql($h);
+	my $r = $c->overtake($n1, $first, $n3, "BEGIN; $second; COMMIT");
 	is($r->{sqlstate}, '40001', "$name: it is told to try again") or diag($r->{err});
 }
 is($c->same_everywhere("SELECT string_agg(tableoid::regclass || ' ' || id, ', ' ORDER BY id) FROM m WHERE id BETWEEN 500 AND 510", 'no row where it does not belong'), '', 'none at all');

@@ -91,7 +91,7 @@ everywhere('SELECT entries[1].old, prices FROM archive, groups', '(1,100,)|{"(1,
 
 # ---- concurrent statements, without the locks that would order them ----
 
-my $LOCAL = 'SET paxos.table_locks = local; SET paxos.row_locks = local;';
+my $LOCAL = 'SET paxos.row_locks = local;';
 $n1->sql('CREATE TABLE s (n int); CREATE TABLE u (id int PRIMARY KEY, s s); CREATE TABLE outer_user (id int PRIMARY KEY, u u)');
 
 # Sends the second statement when the first is in the log, but neither origin has applied it.  Returns its result.

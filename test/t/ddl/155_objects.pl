@@ -47,16 +47,16 @@ $n[1]->fails("INSERT INTO person VALUES ('dull', 3)", '22P02', qr/invalid input 
 $n[1]->fails("UPDATE person SET n = 100", '23514', qr/violates check constraint "small"/, "a domain's constraint");
 is($n[0]->sql_after_barrier("SELECT count(*) FROM paxos_verify('person') WHERE agrees"), 3, 'verified on all nodes');
 
-# One key, two nodes.
+# One key, two nodes, and no lock between them.
 my $s = $n[0]->session;
-$s->ask("BEGIN; UPDATE person SET n = 1 WHERE feels = 'sad'");
+$s->ask("SET paxos.row_locks = local; BEGIN; UPDATE person SET n = 1 WHERE feels = 'sad'");
 $s->answer;
 $n[1]->sql_after_barrier("UPDATE person SET n = 2 WHERE feels = 'sad'");
 $s->ask("COMMIT");
 like($s->answer, qr/40001|40P01/, 'the same label on two nodes: one is overtaken');
 $s->close;
 my $s1 = $n[0]->session;
-$s1->ask("BEGIN; UPDATE person SET n = 11 WHERE feels = 'sad'");
+$s1->ask("SET paxos.row_locks = local; BEGIN; UPDATE person SET n = 11 WHERE feels = 'sad'");
 $s1->answer;
 $n[1]->sql_after_barrier("UPDATE person SET n = 12 WHERE feels = 'ok'");
 $s1->ask("COMMIT");

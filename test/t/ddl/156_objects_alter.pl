@@ -50,11 +50,11 @@ $n[1]->fails("ALTER DOMAIN s.size SET NOT NULL", '23502', qr/contains null value
 is(definition('s.size'), 'CREATE DOMAIN s.size AS integer DEFAULT 5 CONSTRAINT size_check CHECK ((VALUE > 0)) CONSTRAINT size_check1 CHECK ((VALUE <> 77)) CONSTRAINT tiny CHECK ((VALUE < 100))', 'what it is now');
 $n[0]->sql("ALTER DOMAIN s.size DROP CONSTRAINT size_check1; ALTER DOMAIN s.size DROP DEFAULT");
 
-# A set that was on its way when its text lost its meaning.
+# A set that was on its way when its text lost its meaning.  Only with local locks can DDL pass it.
 my $w = $n[0]->session;
 $w->ask("BEGIN; UPDATE t SET m = 'mad' WHERE id = 4");
 $w->answer;
-$n[1]->sql("ALTER TYPE s.mood RENAME VALUE 'mad' TO 'cross'");
+$n[1]->sql("SET paxos.row_locks = local; ALTER TYPE s.mood RENAME VALUE 'mad' TO 'cross'");
 $w->ask("COMMIT");
 like($w->answer, qr/40001|57P01/, 'a transaction that wrote a label that is renamed meanwhile is overtaken');
 $w->close;
@@ -62,16 +62,8 @@ $n[2]->sql_after_barrier("UPDATE t SET m = 'cross' WHERE id = 4");
 is($c->same_everywhere("SELECT m FROM t WHERE id = 4", 'the row'), 'cross', 'and can be made again');
 
 # And one whose text was written, and sent, where the new label is not known yet.
-$w = $n[0]->session;
-$w->query($_) for "BEGIN", "UPDATE t SET d = 11 WHERE id = 4";
-$n[0]->held_back(sub {
-	$n[1]->sql("ALTER TYPE s.mood RENAME VALUE 'cross' TO 'angry'");
-	my $slot = $n[1]->sql("SELECT chosen FROM paxos.status");
-	$w->ask("COMMIT");
-	$n[1]->await_commands($slot);
-});
-like($w->answer, qr/4000[13]|57P01|closed/, 'a transaction sent with a label that was renamed before it is overtaken');
-$w->close;
+my $overtaken = $c->overtake($n[1], "ALTER TYPE s.mood RENAME VALUE 'cross' TO 'angry'", $n[0], 'BEGIN; UPDATE t SET d = 11 WHERE id = 4; COMMIT');
+like($overtaken->{err}, qr/4000[13]|57P01|closed/, 'a transaction sent with a label that was renamed before it is overtaken');
 is(join(' ', map { $_->sql_after_barrier("SELECT m || ' ' || coalesce(d = 11, false) FROM t WHERE id = 4") } @n), 'angry false angry false angry false', 'nobody is held up by it');
 $n[1]->sql("ALTER TYPE s.mood RENAME VALUE 'angry' TO 'cross'");
 
@@ -123,14 +115,7 @@ for my $case (
 	[ "DROP TYPE s.speed", "ALTER TABLE t ADD COLUMN speed s.speed", '42704', 'a type, and a column of it' ])
 {
 	my ($first, $second, $said, $name) = @$case;
-	my $h = $n[2]->held_back(sub {
-		$n[0]->sql("SET paxos.ddl = 'all'; $first");
-		my $slot = $n[0]->sql("SELECT applied FROM paxos.replicated");
-		my $h = $n[2]->start_sql("SET paxos.ddl = 'all'; $second");
-		$n[0]->await_commands($slot);
-		return $h;
-	});
-	my $r = $n[2]->finish_sql($h);
+	my $r = $c->overtake($n[0], "SET paxos.ddl = 'all'; $first", $n[2], "SET paxos.ddl = 'all'; $second");
 	is($r->{sqlstate}, $said, "$name: it is about what there is now") or diag($r->{err});
 	$c->await_equal;
 }

@@ -1,4 +1,4 @@
-# Triggers of a consensus table are switched off and on, and its columns' sequences told where
+# Triggers of a consensus table are switched off and on, and its columns' interleaved sequences told where
 # to go on: on all nodes, and for a newcomer that gets a snapshot.
 #
 # Fails without each of these:
@@ -15,7 +15,7 @@ $c->await_leader;
 my ($n1, $n2, $n3) = my @n = $c->nodes;
 
 $n1->sql($_)
-  for "CREATE TABLE t (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY, s serial, v int) USING paxos",
+  for "SET paxos.sequences = interleaved; CREATE TABLE t (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY, s serial, v int) USING paxos",
   "CREATE FUNCTION double() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.v := NEW.v * 2; RETURN NEW; END'",
   "CREATE TRIGGER a BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION double()",
   "CREATE TRIGGER b BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION double()";

@@ -95,8 +95,11 @@ $n1->fails("DROP VIEW joined", '2BP01', qr/cannot drop view joined because other
 $n2->fails("DROP TABLE u", '2BP01', qr/cannot drop table u because other objects depend on it/, 'RESTRICT, of a table');
 my $reader = $n3->session;
 $reader->query($_) for "BEGIN", "SELECT * FROM joined";
-$n2->sql_after_barrier("DROP TABLE u CASCADE");
+my $drop = $n2->start_sql('DROP TABLE u CASCADE');
+$n3->poll_sql("SELECT count(*) > 0 FROM pg_locks WHERE mode = 'AccessExclusiveLock' AND NOT granted");
+is($reader->query('COMMIT'), '', 'CASCADE waits for a reader of the view on another node');
 $reader->close;
+ok($n2->finish_sql($drop)->{ok}, 'and then succeeds');
 everywhere("SELECT to_regclass('joined') IS NULL AND to_regclass('over') IS NULL", 't', 'CASCADE takes views along, and those over them');
 $n3->sql_after_barrier("DROP VIEW odd, checked");
 $n3->sql_after_barrier("DROP VIEW IF EXISTS nothing");

@@ -47,8 +47,9 @@ for my $table ('booking', 'place')
 }
 
 # Two nodes at once: neither has seen the other, and the second in the log is lost, also where the
-# two values are not equal.
+# two values are not equal.  That takes local locks.
 my @s = map { $_->session } @n;
+$_->query('SET paxos.row_locks = local') for @s;
 for my $case ('INSERT INTO booking VALUES (%d, int4range(%1$d - 80, %1$d - 60))', "INSERT INTO place VALUES (%d, 77, %1\$d)", "INSERT INTO loose SELECT 78 WHERE %d > 0")
 {
 	$c->await_equal;

@@ -52,8 +52,9 @@ $n2->sql("BEGIN; INSERT INTO person SELECT 'p' || i, 'm' || i, 'note ' || i FROM
 $n3->sql_after_barrier("DELETE FROM person WHERE mail = 'M49'");
 is($c->same_everywhere("SELECT count(*) FROM person", 'a block'), 49, 'and a DELETE');
 
-# Two nodes at once give equal keys, written otherwise: one of them loses.
+# Two nodes at once give equal keys, written otherwise: with local locks, one of them loses.
 my ($s1, $s2) = ($n1->session, $n2->session);
+$_->query('SET paxos.row_locks = local') for $s1, $s2;
 $s1->query("BEGIN; INSERT INTO person VALUES ('Bob', 'bob')");
 $s2->query("BEGIN; INSERT INTO person VALUES ('BOB', 'BOB')");
 $s1->ask("COMMIT");
@@ -75,6 +76,7 @@ $n1->sql("CREATE TABLE by_ten (id int PRIMARY KEY, v int) USING paxos");
 $n1->sql("CREATE UNIQUE INDEX by_ten_v ON by_ten (v tens_ops)");
 $c->await_equal;
 ($s1, $s2) = ($n1->session, $n2->session);
+$_->query('SET paxos.row_locks = local') for $s1, $s2;
 $s1->query("BEGIN; INSERT INTO by_ten VALUES (1, 11)");
 $s2->query("BEGIN; INSERT INTO by_ten VALUES (2, 12)");
 $s1->ask("COMMIT");

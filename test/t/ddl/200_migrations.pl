@@ -219,7 +219,9 @@ INSERT INTO i3 VALUES (8, 2);
 ROLLBACK TO a
 SQL
 
-# ---- beside others ----
+# ---- beside others, with local locks and reads, so that nobody waits for the other ----
+
+$_->sql('ALTER DATABASE postgres SET paxos.row_locks = local; ALTER DATABASE postgres SET paxos.read_consistency = local') for @n;
 
 # A node that does not apply what the others do: what is decided meanwhile is above the base of
 # what it proposes.
@@ -315,6 +317,7 @@ equal('two GRANTs');
 
 # ---- the origin, gone between the decision and its commit ----
 
+$_->sql('ALTER DATABASE postgres RESET paxos.row_locks; ALTER DATABASE postgres RESET paxos.read_consistency') for @n;
 $n[0]->sql("CREATE TABLE old (id int PRIMARY KEY, a text); INSERT INTO old SELECT i, i::text FROM generate_series(1, 50) i");
 for my $how ('session', 'server')
 {

@@ -1,5 +1,6 @@
 # Migrations of a table that is changed all the time, on the same node and on others: whoever writes
-# waits, the migration succeeds.  And what it means that a table is held, case by case.
+# waits, the migration succeeds.  And what it means that a table is held, case by case.  Tables
+# are held only with paxos.row_locks = local.
 #
 # Fails without each of these:
 #	statements of others have no effect on a held table (paxos_held_meets)
@@ -16,7 +17,7 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 3);
+my $c = PaxosCluster->new(nodes => 3, conf => 'paxos.row_locks = local');
 $c->await_leader;
 my @n = $c->nodes;
 $n[0]->sql("CREATE TABLE hot (id int PRIMARY KEY, a int) USING paxos; INSERT INTO hot SELECT i, 0 FROM generate_series(1, 100) i");

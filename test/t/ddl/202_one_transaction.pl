@@ -60,7 +60,7 @@ my $dump = dump_of($n[1]);
 }
 $new->same_everywhere("SELECT string_agg(regexp_replace(paxos_table_definition(relid), 'START WITH [0-9]+', ''), E'\\n' ORDER BY table_id) FROM paxos.tables", 'tables are the same everywhere');
 $new->same_everywhere("SELECT count(*), sum(hashtext(t::text)) FROM $_ t", "and so are the rows of $_") for qw(app.hall app.ticket paxos.kv);
-is(join(' ', map { $_->sql("SELECT count(*) FROM pg_sequence WHERE seqincrement = 32") } $new->nodes), '2 2 2', 'each node has sequences of its own');
+is(join(' ', map { $_->sql("SELECT count(*) FROM pg_sequence WHERE paxos_sequence_mode(seqrelid) = 'ordered'") } $new->nodes), '2 2 2', 'the sequences are replicated');
 
 # A sequence that no column gets would be this node's alone.
 $n[0]->fails('BEGIN; CREATE SEQUENCE lonely; CREATE TABLE l (id int PRIMARY KEY); COMMIT', '0A000', qr/consensus tables and local tables.*OWNED BY/s, 'a sequence that is left over');

@@ -1,11 +1,11 @@
 # What the definitions of a transaction refer to is altered on another node while it is open: the
-# alteration leaves no lock that would end the transaction.
+# alteration leaves no lock that would end the transaction.  With paxos.row_locks = local, since it would otherwise wait.
 use strict;
 use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 3);
+my $c = PaxosCluster->new(nodes => 3, conf => 'paxos.row_locks = local');
 $c->await_leader;
 my @n = $c->nodes;
 $_->sql("ALTER DATABASE postgres SET default_table_access_method = paxos; ALTER DATABASE postgres SET paxos.ddl = 'all'") for @n;

@@ -29,13 +29,8 @@ is($c->same_everywhere(q{SELECT string_agg(attname, ' ' ORDER BY attnum) FROM pg
 $n[2]->fails('INSERT INTO book (author_id) VALUES (9)', '23503', qr/book_author_id_fkey/, 'the key holds');
 
 # The table referred to has changed at an earlier slot, which this node has not applied yet.
-my $waits = $n[0]->held_back(sub {
-	$n[1]->sql('ALTER TABLE author ADD name text');
-	my $h = $n[0]->start_sql('ALTER TABLE book ADD editor_id int REFERENCES author, ADD edited date');
-	$n[0]->poll_sql("SELECT count(*) = 1 FROM pg_stat_activity WHERE query ~ '^ALTER TABLE book' AND wait_event_type = 'Extension'");
-	return $h;
-});
-is($n[0]->finish_sql($waits)->{err}, '', 'it is begun anew');
+is($c->overtake($n[1], 'ALTER TABLE author ADD name text', $n[0], 'ALTER TABLE book ADD editor_id int REFERENCES author, ADD edited date')->{err},
+	'', 'it is begun anew');
 is($c->same_everywhere("SELECT count(*) FROM pg_constraint WHERE conname = 'book_editor_id_fkey'", 'the key'), 1, 'and made');
 
 # ---- an index of a large table ----
@@ -43,8 +38,8 @@ $n[0]->sql("INSERT INTO book (title) SELECT repeat('x', 1000) FROM generate_seri
 like($n[0]->try('CREATE INDEX book_title ON book (title)')->{err}, qr/NOTICE:.*"book" has \d+ MB: writes wait on all nodes/, 'who has to wait is told so');
 is($c->same_everywhere("SELECT count(*) FROM pg_indexes WHERE indexname = 'book_title'", 'the index'), 1, 'there');
 
-# ---- setval() raises on all nodes, wherever it is said; no number is given twice ----
-$n[0]->sql('CREATE TABLE r (id serial PRIMARY KEY, n int) USING paxos');
+# ---- setval() raises an interleaved sequence on all nodes, wherever it is said; no number is given twice ----
+$n[0]->sql('SET paxos.sequences = interleaved; CREATE TABLE r (id serial PRIMARY KEY, n int) USING paxos');
 $n[0]->sql('INSERT INTO r SELECT i, 0 FROM generate_series(1, 100) i');
 is($n[1]->sql_after_barrier("SELECT setval('r_id_seq', max(id)) FROM r"), 100, 'setval() answers as ever');
 for my $n (@n)

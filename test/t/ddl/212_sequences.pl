@@ -1,4 +1,4 @@
-# Sequences of their own, on all nodes: no number is drawn twice, whatever becomes of a node; and
+# Interleaved sequences of their own, on all nodes: no number is drawn twice, whatever becomes of a node; and
 # what a dump of an ordinary database makes of a cluster.
 use strict;
 use warnings;
@@ -6,7 +6,7 @@ use PaxosCluster;
 use PaxosSchema;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 3);
+my $c = PaxosCluster->new(nodes => 3, conf => 'paxos.sequences = interleaved');
 $c->await_leader;
 my @n = $c->nodes;
 

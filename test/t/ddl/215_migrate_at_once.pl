@@ -73,6 +73,6 @@ is(join(' ', keys %{ $ordinary[1] // { '00000' => 1 } }), '00000', 'whoever is s
 
 my @ours = rounds(6, \@n);
 cmp_ok($ours[0]{'00000'}, '>=', 6, 'three nodes: in each round one does it');
-is(join(' ', grep { $_ ne '40001' && !/$as_postgresql/ } keys %{ $ours[0] }), '', 'the others are told to try again, or that it is there');
+is(join(' ', grep { !/$as_postgresql/ } keys %{ $ours[0] }), '', 'the others are told that it is there');
 is(join(' ', keys %{ $ours[1] // { '00000' => 1 } }), '00000', 'whoever is started again finds it done');
 done_testing();

@@ -1,10 +1,10 @@
-# SET ACCESS METHOD of a table whose ids are all below the minimum of their sequence (src/convert/become.c, src/ddl/apply/definition.c).
+# SET ACCESS METHOD of a table whose ids are all below the minimum of their interleaved sequence (src/convert/become.c, src/ddl/apply/definition.c).
 use strict;
 use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 2);
+my $c = PaxosCluster->new(nodes => 2, conf => 'paxos.sequences = interleaved');
 my ($n1, $n2) = $c->nodes;
 $c->await_followers;
 

@@ -5,7 +5,7 @@ use List::Util qw(uniq);
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 2);
+my $c = PaxosCluster->new(nodes => 2, conf => 'paxos.sequences = interleaved');
 my %step = (50 => 1600, 64 => 64, 1024 => 1024, 32768 => 32768);
 my @increments = sort keys %step;
 $c->node(1)->sql("SET paxos.ddl = 'all'; CREATE SEQUENCE s$_ INCREMENT $_ START 3") for @increments;

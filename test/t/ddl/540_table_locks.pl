@@ -1,4 +1,4 @@
-# paxos.table_locks = cluster: DDL, TRUNCATE and LOCK TABLE wait for the readers and writers of all
+# DDL, TRUNCATE and LOCK TABLE wait for the readers and writers of all
 # nodes, and later ones queue behind them (src/table_locks/table_lock.c).
 use strict;
 use warnings;
@@ -6,7 +6,7 @@ use PaxosCluster;
 use PaxosLocks;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 3, conf => "paxos.table_locks = cluster\n");
+my $c = PaxosCluster->new(nodes => 3);
 $c->await_leader;
 my ($n1, $n2, $n3) = my @n = $c->nodes;
 my ($s1, $s2, $s3) = map { $_->session } @n;

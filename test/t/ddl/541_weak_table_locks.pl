@@ -17,7 +17,7 @@ $n1->sql('CREATE TABLE log (day int, p int REFERENCES p) PARTITION BY LIST (day)
 
 for my $scope (qw(local cluster))
 {
-	$_->query("SET paxos.table_locks = $scope; SET lock_timeout = '20s'") for @s;
+	$_->query("SET paxos.row_locks = $scope; SET lock_timeout = '20s'") for @s;
 	$n1->sql("ALTER TABLE t ADD CONSTRAINT c_$scope CHECK (n > 0) NOT VALID");
 	$n1->sql("ALTER TABLE t ADD CONSTRAINT f_$scope FOREIGN KEY (p) REFERENCES p NOT VALID");
 	$n1->sql("CREATE INDEX i_$scope ON t (n)");
@@ -88,8 +88,7 @@ my @writers = map { $_->session } @n;
 my ($writes, $rounds) = (150, 4);
 for my $i (1 .. 3)
 {
-	$writers[ $i - 1 ]->ask("SET paxos.table_locks = cluster;\n"
-		  . "UPDATE busy SET n = n + 1 WHERE id = $i; BEGIN; UPDATE busy SET n = n + 1 WHERE id = $i + 3; COMMIT;\n" x $writes);
+	$writers[ $i - 1 ]->ask("UPDATE busy SET n = n + 1 WHERE id = $i; BEGIN; UPDATE busy SET n = n + 1 WHERE id = $i + 3; COMMIT;\n" x $writes);
 	$s[ $i - 1 ]->ask(join '', map {
 		"ALTER TABLE busy ADD c${i}_$_ int; BEGIN; CREATE INDEX i${i}_$_ ON busy (c${i}_$_); COMMIT;\n"
 		  . "BEGIN; LOCK busy IN SHARE MODE; COMMIT; ALTER TABLE busy ALTER n SET STATISTICS $_;\n"

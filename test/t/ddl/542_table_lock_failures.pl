@@ -6,7 +6,7 @@ use PaxosDeadlock qw(await_checks);
 use PaxosLocks;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 3, conf => "paxos.table_locks = cluster\npaxos.connect_timeout = '1s'\n");
+my $c = PaxosCluster->new(nodes => 3, conf => "paxos.connect_timeout = '1s'\n");
 $c->await_leader;
 my ($n1, $n2, $n3) = my @n = $c->nodes;
 my ($s1, $s2, $s3) = map { $_->session } @n;

@@ -4,7 +4,7 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $cluster = PaxosCluster->new(nodes => 3, conf => "paxos.ddl = 'database'\npaxos.read_consistency = 'linearizable'");
+my $cluster = PaxosCluster->new(nodes => 3, conf => "paxos.ddl = 'database'\npaxos.sequences = interleaved");
 $cluster->await_followers;
 my ($one, $two, $three) = $cluster->nodes;
 my $ordered = "SET paxos.sequences = 'ordered';";
@@ -102,8 +102,7 @@ DO $$BEGIN
 	PERFORM paxos_set_sequence_mode('missed', 'ordered');
 END$$
 END
-like($two->try('SELECT paxos_unreplicate_database()')->{err}, qr/WARNING: .*"wheel" cannot be interleaved/,
-	'paxos_unreplicate_database() changes them back if it can');
-is($one->sql("SELECT paxos_sequence_mode('t_id_seq')"), 'interleaved', 'as this one');
+$two->sql('SELECT paxos_unreplicate_database()');
+is($one->sql("SELECT paxos_sequence_mode('t_id_seq')"), 'ordered', 'paxos_unreplicate_database() leaves the modes as they are');
 
 done_testing();

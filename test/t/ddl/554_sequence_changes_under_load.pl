@@ -7,7 +7,7 @@ use Test::More;
 my $cluster = PaxosCluster->new(nodes => 3, conf => "paxos.ddl = 'database'");
 $cluster->await_followers;
 my ($one, $two) = $cluster->nodes;
-$one->sql('CREATE SEQUENCE s; CREATE TABLE t (id bigserial PRIMARY KEY)');
+$one->sql('SET paxos.sequences = interleaved; CREATE SEQUENCE s; CREATE TABLE t (id bigserial PRIMARY KEY)');
 $cluster->await_equal;
 
 my @sessions = map { $_->session } $cluster->nodes;
@@ -32,9 +32,8 @@ for my $change (@changes, @changes)
 cmp_ok(scalar keys %seen, '>', 1000, 'most calls have succeeded');
 is(join(' ', grep { $seen{$_} > 1 } keys %seen), '', 'no number has come twice');
 
-# Without cluster-wide table locks, DDL cancels the statements that are in its way.  A call that was planned before the
-# first sequence became ordered is rejected (docs/limits.md).
-is(join("\n", grep { !/ (?:40001|40003|57014):| 0A000: ordered sequence "s" cannot be used/ } @errors), '', 'there were no other errors');
+# A call that was planned before the first sequence became ordered is rejected (docs/limits.md).
+is(join("\n", grep { !/ 0A000: ordered sequence "s" cannot be used/ } @errors), '', 'there were no other errors');
 $cluster->same_everywhere('SELECT count(*), sum(id) FROM t', 'the nodes are equal');
 
 done_testing();

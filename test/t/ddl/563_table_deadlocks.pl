@@ -1,4 +1,4 @@
-# Deadlocks over table locks on different nodes (paxos.table_locks = cluster).
+# Deadlocks over table locks on different nodes.
 #
 # Fails without each of these:
 #	a lock proxy counts as its session (party_of) (all of it)
@@ -9,7 +9,7 @@ use PaxosCluster;
 use PaxosDeadlock;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 3, conf => "paxos.table_locks = cluster\npaxos.row_locks = cluster\ndeadlock_timeout = 200ms\n");
+my $c = PaxosCluster->new(nodes => 3, conf => "deadlock_timeout = 200ms\n");
 $c->await_followers;
 my ($n1, $n2, $n3) = $c->nodes;
 $n1->sql("CREATE TABLE $_ (id int PRIMARY KEY, n int) USING paxos; INSERT INTO $_ VALUES (1, 0)") for qw(a b);

@@ -1,11 +1,12 @@
-# A sequence becomes ordered under a statement that was planned before, and has not drawn a number yet.
+# An interleaved sequence becomes ordered under a statement that was planned before, and has not drawn a number yet.
+# With paxos.row_locks = local, the change does not wait for the statement.
 use strict;
 use warnings;
 use PaxosCluster;
 use PaxosLocks;
 use Test::More;
 
-my $cluster = PaxosCluster->new(nodes => 2, conf => "paxos.ddl = 'database'\npaxos.read_consistency = 'linearizable'");
+my $cluster = PaxosCluster->new(nodes => 2, conf => "paxos.ddl = 'database'\npaxos.sequences = interleaved");
 $cluster->await_leader;
 my ($one, $two) = $cluster->nodes;
 $one->sql(<<'END');
@@ -38,18 +39,18 @@ sub numbers_differ
 # The first ordered sequence of the database is the one that plans do not expect.
 $reader->query('BEGIN; SELECT FROM t');
 begin_insert('t');
-$one->sql("SELECT paxos_set_sequence_mode('t_id_seq', 'ordered')");
+$one->sql("SET paxos.row_locks = local; SELECT paxos_set_sequence_mode('t_id_seq', 'ordered')");
 $two->sql('SELECT paxos_barrier()');
 $gate->query('COMMIT');
 $writer->answer;
 numbers_differ('t');
 is($reader->query('SELECT 1; COMMIT'), 1, 'a reader is left alone');
-$one->sql("SELECT paxos_set_sequence_mode('t_id_seq', 'interleaved')");
+$one->sql("SET paxos.row_locks = local; SELECT paxos_set_sequence_mode('t_id_seq', 'interleaved')");
 $cluster->await_equal;
 
 $writer = $two->session;
 begin_insert('p1');
-$one->sql("SELECT paxos_set_sequence_mode('p_id_seq', 'ordered')");
+$one->sql("SET paxos.row_locks = local; SELECT paxos_set_sequence_mode('p_id_seq', 'ordered')");
 $two->sql('SELECT paxos_barrier()');
 $gate->query('COMMIT');
 unlike($writer->answer, qr/0A000/, 'a writer of a partition does not get to use the local relation');
@@ -58,10 +59,10 @@ numbers_differ('p');
 $writer = $two->session;
 my $changer = $one->session;
 begin_insert('u');
-$changer->ask("SET paxos.table_locks = cluster; SELECT paxos_set_sequence_mode('u_id_seq', 'ordered')");
+$changer->ask("SELECT paxos_set_sequence_mode('u_id_seq', 'ordered')");
 await_lock($two, 'u', 'ShareRowExclusiveLock', 0);
 $gate->query('COMMIT');
-is($writer->answer . $changer->answer, 't', 'with paxos.table_locks = cluster the change waits for the writer');
+is($writer->answer . $changer->answer, 't', 'by default the change waits for the writer');
 numbers_differ('u');
 
 done_testing();

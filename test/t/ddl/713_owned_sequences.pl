@@ -126,8 +126,8 @@ like($n1->try('CREATE UNLOGGED SEQUENCE unlogged')->{err}, qr/NOTICE: .*UNLOGGED
 is(everywhere(q{SELECT relpersistence FROM pg_class WHERE relname = 'unlogged'}), 'p', 'as it is for a table');
 
 PaxosSchema::same_after_snapshot($c);
-$n1->sql('SELECT paxos_unreplicate_database()');
+$n1->sql(q{SELECT paxos_set_sequence_mode(pg_get_serial_sequence('a2', 'id'), 'interleaved')});
 isnt($n1->sql_after_barrier('INSERT INTO a2 DEFAULT VALUES RETURNING id'), $n2->sql_after_barrier('INSERT INTO a2 DEFAULT VALUES RETURNING id'),
-	'the sequences can be interleaved');
+	'such a sequence can be interleaved');
 PaxosSchema::same_after_snapshot($c);
 done_testing;

@@ -138,16 +138,14 @@ like(finish(), qr/23505/, 'the statement starts again');
 settled('', 'and leaves nothing');
 
 # ---- cluster-wide table locks ----
-$_->query('SET paxos.table_locks = cluster') for $s, $writer;
 start_held('CREATE INDEX CONCURRENTLY ia ON t (a)');
 $writer->query('BEGIN; UPDATE t SET b = 0 WHERE id = 1');
 $old->query('ROLLBACK');
 $n3->poll_sql("SELECT count(*) > 0 FROM pg_locks WHERE relation = 't'::regclass AND mode = 'ShareLock' AND NOT granted");
-$_->sql('BEGIN; UPDATE t SET b = 0 WHERE id = 2 + ' . $_->id . '; COMMIT', options => '-c paxos.table_locks=cluster') for @n;
+$_->sql('BEGIN; UPDATE t SET b = 0 WHERE id = 2 + ' . $_->id . '; COMMIT') for @n;
 ok(!$s->answered, 'an open transaction delays the statement, and no other writer');
 is($writer->query('COMMIT') . $s->answer, '', 'both succeed');
 settled('ia', 'with cluster-wide locks');
-$_->query('RESET paxos.table_locks') for $s, $writer;
 
 # ---- VALIDATE CONSTRAINT ----
 $s->query('CREATE TABLE p (id int PRIMARY KEY) USING paxos; INSERT INTO p SELECT generate_series(1, 2002)');

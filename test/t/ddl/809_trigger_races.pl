@@ -23,15 +23,7 @@ for my $case (
 {
 	my ($first, $second, $state) = @$case;
 	$n1->sql(create('one'));
-	$n2->sql('SELECT paxos_barrier()');
-	my $loser = $n2->held_back(sub {
-		$n1->sql($first);
-		my $slot = $n1->sql('SELECT applied FROM paxos.status');
-		my $started = $n2->start_sql($second);
-		$n1->await_commands($slot);
-		return $started;
-	});
-	is($n2->finish_sql($loser)->{sqlstate}, $state, $second) or BAIL_OUT('the nodes are stuck');
+	is($c->overtake($n1, $first, $n2, $second)->{sqlstate}, $state, $second) or BAIL_OUT('the nodes are stuck');
 }
 is($n2->try('ALTER TRIGGER one ON t RENAME TO one')->{err}, '', 'its own name is not taken');
 $n3->start;

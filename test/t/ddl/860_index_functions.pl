@@ -134,8 +134,8 @@ by_index(q{SELECT count(*) FROM guest WHERE joined(tags) = 'a b' AND is_glad(m)}
 works($app, q{CREATE FUNCTION half(numeric) RETURNS numeric LANGUAGE sql IMMUTABLE RETURN $1 / 2},
 	q{CREATE FUNCTION outer_half(bigint) RETURNS numeric LANGUAGE sql IMMUTABLE AS 'SELECT half($1)'} . $PATH,
 	'BEGIN', 'CREATE INDEX ON guest (outer_half(id))');
-works($other, q{SET paxos.table_locks = local},
-	q{CREATE FUNCTION half(bigint) RETURNS numeric LANGUAGE sql IMMUTABLE RETURN 1 / ($1 - $1)}, 'RESET paxos.table_locks');
+works($other, q{SET paxos.row_locks = local},
+	q{CREATE FUNCTION half(bigint) RETURNS numeric LANGUAGE sql IMMUTABLE RETURN 1 / ($1 - $1)}, 'RESET paxos.row_locks');
 like($app->query('COMMIT'), qr/40001/, 'a transaction fails if an overload has come meanwhile');
 
 # ---- what a superuser trusts ----

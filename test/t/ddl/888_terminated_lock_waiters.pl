@@ -6,7 +6,7 @@ use PaxosCluster;
 use Test::More;
 
 my ($ROUNDS, $WAITERS) = (10, 30);
-my $c = PaxosCluster->new(nodes => 1, conf => "paxos.table_locks = cluster\nlog_disconnections = on\n");
+my $c = PaxosCluster->new(nodes => 1, conf => "log_disconnections = on\n");
 $c->await_leader;
 my ($n) = $c->nodes;
 my $waiting = q{FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND query LIKE 'TRUNCATE%'};

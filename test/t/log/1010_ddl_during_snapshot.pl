@@ -48,7 +48,7 @@ is($source->sql("$LOCKED ('copied', 'untouched', 'seen')"), 'untouched', 'only w
 for my $ddl (
 	'ALTER TABLE copied ADD c int DEFAULT 7',
 	'TRUNCATE truncated RESTART IDENTITY',
-	'SET paxos.table_locks = local; DROP TABLE dropped',
+	'SET paxos.row_locks = local; DROP TABLE dropped',
 	'BEGIN; ALTER TABLE rewritten ALTER v TYPE int USING length(v); ALTER TABLE rewritten RENAME TO dropped; COMMIT',
 	'CREATE INDEX CONCURRENTLY ON indexed (md5(v))',
 	'REINDEX TABLE CONCURRENTLY reindexed',

@@ -166,7 +166,7 @@ $copy->start;
 $copy->poll_sql('SELECT state FROM paxos.status', 'fenced');
 is($copy->sql('SELECT kind FROM paxos.log WHERE slot = (SELECT applied FROM paxos.replicated)'), 'unreadable',
 	'a base backup knows what it lacks');
-is($copy->sql('SELECT count(*) FROM t'), $rows, 'and has the rows');
+is($copy->sql('SET paxos.read_consistency = local; SELECT count(*) FROM t'), $rows, 'and has the rows');
 $copy->stop;
 
 # ---- a damaged record, and a lost majority ----

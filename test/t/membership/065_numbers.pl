@@ -1,5 +1,5 @@
 # Numbers of nodes when many have come and gone: never used twice, beyond the step of
-# sequences (32) too, and no two members draw the same value from a sequence.
+# interleaved sequences (32) too, and no two members draw the same value from such a sequence.
 # At most 31 members stand against 32 remainders, so one is always left
 # (asserted where it is compiled, src/admin/add_member.c).
 #
@@ -16,7 +16,7 @@ my ($n1, $n2, $n3) = $c->nodes;
 my $n4 = $c->add_server;
 $n4->start;
 $n4->create_extension;
-$n1->sql("CREATE TABLE t (id bigserial PRIMARY KEY, who int) USING paxos");
+$n1->sql("SET paxos.sequences = interleaved; CREATE TABLE t (id bigserial PRIMARY KEY, who int) USING paxos");
 
 sub id_of { return $_[0]->sql("SELECT node_id FROM paxos.status"); }
 

@@ -119,7 +119,7 @@ is($n3->sql('SHOW work_mem'), '5000kB', 'the other settings of the database are 
 # ---- a statement whose command is on its way when the mark comes ----
 $idle = $n3->session(user => 'web');
 $holder->query('SET paxos.ddl = tables; SET paxos.read_consistency = local');
-$idle->query('SET paxos.read_consistency = local; SET paxos.table_locks = local');
+$idle->query('SET paxos.read_consistency = local; SET paxos.row_locks = local');
 $c->await_equal;
 $n3->held_back(sub {
 	$idle->ask('CREATE TABLE sent ()');

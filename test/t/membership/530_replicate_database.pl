@@ -1,4 +1,4 @@
-# paxos_replicate_database() changes the defaults of settings on all nodes, present and future.
+# paxos_replicate_database() changes the default of paxos.ddl, and of no other setting, on all nodes, present and future.
 use strict;
 use warnings;
 use PaxosCluster;
@@ -7,9 +7,9 @@ use Test::More;
 my $c = PaxosCluster->new(nodes => 3, prepare => sub { my ($n) = @_; $n->conf('paxos.witness = on') if $n->id == 3; });
 my ($n1, $n2, $witness) = $c->nodes;
 
-my $show = join '; ', map { "SHOW paxos.$_" } qw(ddl read_consistency row_locks table_locks sequences advisory_lock_upgrade transparent_reads report_read_only);
-my $built_in = join "\n", qw(tables local local local interleaved off off off);
-my $replicated = join "\n", qw(database linearizable cluster cluster ordered on on on);
+my $show = join '; ', map { "SHOW paxos.$_" } qw(ddl read_consistency row_locks sequences lease_reads report_read_only);
+my $built_in = join "\n", qw(tables linearizable cluster ordered on on);
+my $replicated = join "\n", qw(database linearizable cluster ordered on on);
 
 $_->sql('CREATE ROLE app LOGIN') for $c->nodes;
 $n1->sql('CREATE TABLE old_1 (id int); CREATE TABLE old_2 (id int)');
@@ -25,7 +25,7 @@ $n1->fails('BEGIN; SELECT paxos_replicate_database()', '25001', qr/transaction b
 # ---- open and new connections ----
 my ($idle, $in_block, $own_value) = map { $n2->session } 1 .. 3;
 $in_block->query('BEGIN');
-$own_value->query('SET paxos.read_consistency = local');
+$own_value->query('SET paxos.ddl = tables');
 my $said = $n1->try('SELECT paxos_replicate_new_objects()')->{err};
 like($said, qr/2 existing tables stay local/, 'a notice counts the local tables');
 like($said, qr/WARNING: .* began before this call are still open/, 'a warning tells of an older transaction on another node');
@@ -36,8 +36,8 @@ $caller->ask('SELECT paxos_replicate_database()');
 $n2->poll_sql(q{SELECT count(*) = 1 FROM pg_stat_activity WHERE state = 'active' AND application_name = 'paxos_ext check' AND query LIKE '%await_transactions%'});
 is($in_block->query("ROLLBACK; $show"), $replicated, 'the next one has the new ones');
 unlike($caller->answer, qr/WARNING|ERROR/, 'and a call that has waited for it returns without a warning');
-is($own_value->query('SHOW paxos.read_consistency; RESET ALL; SHOW paxos.read_consistency'),
-	"local\nlinearizable", 'a value of the session wins until it is reset');
+is($own_value->query('SHOW paxos.ddl; RESET ALL; SHOW paxos.ddl'),
+	"tables\ndatabase", 'a value of the session wins until it is reset');
 is($n2->sql("SELECT paxos_database_is_replicated(); $show", user => 'app'), "t\n$replicated", 'a new connection');
 $witness->poll_sql('SELECT paxos_database_is_replicated()');
 is($witness->sql($show), $replicated, 'a witness');
@@ -49,8 +49,8 @@ $idle->query(q{CREATE TYPE mood AS ENUM ('good'); CREATE TABLE t (id int PRIMARY
 is($n1->sql_after_barrier('SELECT m FROM t'), 'good', 'new types and tables are replicated');
 
 # ---- values that take precedence ----
-$n2->sql('ALTER ROLE app SET paxos.read_consistency = local');
-is($n2->sql('SHOW paxos.read_consistency', user => 'app'), 'local', 'a value of the role wins');
+$n2->sql('ALTER ROLE app SET paxos.ddl = tables');
+is($n2->sql('SHOW paxos.ddl', user => 'app'), 'tables', 'a value of the role wins');
 for my $step ([ 'SET paxos.ddl = tables', 'tables' ], [ 'RESET paxos.ddl', 'database' ])
 {
 	$n2->sql("ALTER SYSTEM $step->[0]");

@@ -32,7 +32,7 @@ is($n2->sql('SHOW transaction_read_only; BEGIN READ ONLY; SHOW transaction_read_
 # ---- a node that does not catch up ----
 $n1->sql(q{SELECT paxos_transfer_leadership('1')});
 $n2->held_back(sub {
-	$n1->sql('SET paxos.table_locks = local; CREATE TABLE missed (id int PRIMARY KEY)');
+	$n1->sql('SET paxos.row_locks = local; CREATE TABLE missed (id int PRIMARY KEY)');
 	is(chosen($n2, $n1), 1, 'a node that lags is passed over');
 	$n2->fails('SELECT * FROM missed', '57P03', qr/not up to date/, 'it does not claim that a table does not exist');
 });

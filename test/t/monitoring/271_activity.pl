@@ -42,7 +42,7 @@ $s->answer;
 $holder->close;
 
 my $migration = $other->session;
-$migration->query($_) for 'BEGIN', 'ALTER TABLE t ADD COLUMN w int';
+$migration->query($_) for 'SET paxos.row_locks = local', 'BEGIN', 'ALTER TABLE t ADD COLUMN w int';
 waits('UPDATE t SET v = 1 WHERE id = 1', 'held table', '');
 $migration->query('COMMIT');
 over('the table is free');
@@ -54,14 +54,14 @@ $n->held_back(sub {
 	waits('UPDATE t SET v = 2 WHERE id = 1', 'learner', '');
 	$s = $n->session;
 	$leader->sql('UPDATE t SET v = 3 WHERE id = 2');
-	waits("SET paxos.read_consistency = 'linearizable'; SELECT v FROM t WHERE id = 2", 'learner', 'slot \d+ must be applied; this node is at slot \d+');
+	waits("SELECT v FROM t WHERE id = 2", 'learner', 'slot \d+ must be applied; this node is at slot \d+');
 });
 over('both have been applied');
 $s->answer;
 
 # A transaction has its turn, and takes none: its session stands still.  A linearizable UPDATE would wait for the
 # learner whenever a lease is renewed meanwhile.
-$s->query('RESET paxos.read_consistency');
+$s->query('SET paxos.read_consistency = local');
 $n->held_back(sub {
 	$s->query($_) for 'BEGIN', 'UPDATE t SET v = v + 1 WHERE id > 8';
 	waits('COMMIT', 'learner', '');
@@ -77,7 +77,7 @@ $_->kill9 for $other, $leader;    # in this order, or the two followers could el
 waits('UPDATE t SET v = 4 WHERE id = 1', 'leader', 'This node knows of no leader: .*');
 my $first = $s;
 $s = $n->session;
-waits("SET paxos.read_consistency = 'linearizable'; SELECT v FROM t WHERE id = 1", 'leader', '.*');
+waits("SELECT v FROM t WHERE id = 1", 'leader', '.*');
 is($n->sql("SELECT count(*) FROM paxos.activity JOIN pg_stat_activity USING (pid) WHERE backend_type = 'client backend'"), 2, 'all who wait are shown');
 $_->start for $leader, $other;
 over('there is a majority again');
