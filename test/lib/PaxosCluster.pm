@@ -1072,6 +1072,29 @@ sub held_back
 
 =pod
 
+overtaken(session, sql, code): the answer to a statement whose command waits in this node's queue while code runs.
+The session must need no other message first: it reads and locks locally.
+
+=cut
+
+sub overtaken
+{
+	my ($self, $session, $sql, $code) = @_;
+	my $onlooker = $self->session;
+	$onlooker->query('SET paxos.read_consistency = local');
+	my $proposer = $self->worker_pid('proposer');
+	PaxosCluster::stand_still($proposer);
+	$session->ask($sql);
+	PaxosCluster::poll("node $self->{number}: a command is queued for $sql",
+		sub { $onlooker->query("SELECT waits_for IN ('queue', 'leader') FROM paxos.activity WHERE pid = $session->{pid}") eq 't' });
+	$code->();
+	kill 'CONT', $proposer;
+	$onlooker->close;
+	return $session->answer;
+}
+
+=pod
+
 hold_learner_when(sql): stops the learner at a moment when that query says true of what it is in the
 middle of, and returns its pid.  It gets on in short steps meanwhile: however busy the machine is, that
 moment is not missed.

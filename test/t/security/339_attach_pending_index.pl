@@ -16,7 +16,7 @@ $node->poll_sql("SELECT count(*) = 1 $pending");
 my $index = $node->sql("SELECT indexrelid::regclass $pending");
 for my $user (qw(stranger postgres))
 {
-	$node->fails("SET paxos.table_locks = local; ALTER TABLE IF EXISTS $index ATTACH PARTITION t_pkey DEFAULT",
+	$node->fails("SET paxos.row_locks = local; ALTER TABLE IF EXISTS $index ATTACH PARTITION t_pkey DEFAULT",
 		'55006', qr/being built/, "the statement of $user", user => $user);
 }
 $old->end;

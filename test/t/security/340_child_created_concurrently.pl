@@ -11,7 +11,7 @@ $n1->sql('SELECT paxos_replicate_database()');
 $n1->sql('CREATE ROLE app LOGIN; GRANT CREATE ON SCHEMA public TO app');
 $n1->sql('CREATE TABLE mine (secret text); CREATE FUNCTION gate() RETURNS int RETURN 1', %app);
 my ($issuer, $holder, $dropper) = map { $n1->session(%app) } 1 .. 3;
-$_->query('SET paxos.table_locks = local') for $issuer, $holder, $dropper;
+$_->query('SET paxos.row_locks = local') for $issuer, $holder, $dropper;
 
 # False if its statement has ended instead.
 sub waits_for

@@ -4,7 +4,7 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 2, conf => "paxos.session_ttl = 10min\npaxos.advisory_lock_upgrade = on\n");
+my $c = PaxosCluster->new(nodes => 2, conf => "paxos.session_ttl = 10min\n");
 my $n2 = $c->await_followers;
 my ($n1) = grep { $_ != $n2 } $c->nodes;
 $n1->sql('CREATE TABLE t (id int PRIMARY KEY) USING paxos');

@@ -39,11 +39,10 @@ $n1->sql($_) for 'CREATE TABLE t (id int PRIMARY KEY, n int) USING paxos', 'INSE
 $c->await_equal;
 my ($first, $second) = map { $_->session(%app) } $n1, $n2;
 $second->query('PREPARE large AS INSERT INTO t VALUES ' . join(', ', map { "($_, 0)" } 1 .. 4200) . '; EXPLAIN EXECUTE large');
-$_->query('SET paxos.row_locks = cluster') for $first, $second;
 $first->query('BEGIN; INSERT INTO t VALUES (4200, 0)');
 $second->ask('EXECUTE large');
 $n2->poll_sql("SELECT paxos_is_blocked($second->{pid})");
-is($n1->try(q{SET paxos.row_locks = cluster; SET lock_timeout = '10s'; BEGIN; UPDATE t SET n = 1 WHERE id = 0; COMMIT})->{err},
+is($n1->try(q{SET lock_timeout = '10s'; BEGIN; UPDATE t SET n = 1 WHERE id = 0; COMMIT})->{err},
 	'', 'a large INSERT that waits for a key does not block the writers of other rows');
 is($first->query('ROLLBACK') . $second->answer, '', '... and succeeds');
 $n1->sql('CREATE TABLE stamped (id int PRIMARY KEY, at bigint DEFAULT paxos_position()) USING paxos; GRANT INSERT ON stamped TO app');

@@ -40,7 +40,7 @@ $n1->sql('INSERT INTO t SELECT FROM generate_series(1, 50)');
 $c->await_equal;
 my ($reader, $s) = map { $n2->session(%app) } 1, 2;
 $reader->query('BEGIN; SELECT FROM public.t');
-$s->query('SET search_path = mine, public; SET paxos.row_locks = local; SET paxos.table_locks = local; TABLE public.t_id_seq');
+$s->query('SET search_path = mine, public; SET paxos.row_locks = local; TABLE public.t_id_seq');
 my $highest = $n1->sql('WITH i AS (INSERT INTO t SELECT FROM generate_series(1, 10) RETURNING id) SELECT max(id) FROM i');
 $n2->sql('SELECT paxos_barrier()');
 $s->ask('TRUNCATE t RESTART IDENTITY');

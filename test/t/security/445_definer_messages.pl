@@ -4,7 +4,7 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 3, conf => "paxos.table_locks = cluster\n");
+my $c = PaxosCluster->new(nodes => 3);
 $c->await_leader;
 my ($node, $other) = $c->nodes;
 $_->sql('CREATE ROLE app LOGIN') for $c->nodes;

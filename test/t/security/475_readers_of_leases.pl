@@ -84,7 +84,7 @@ my ($stopped, $reader) = ($n2->session, $n2->session(user => 'alice'));
 my $pid = $stopped->query('BEGIN; LOCK s.busy IN ACCESS SHARE MODE; SELECT pg_backend_pid()');
 $reader->query('SET paxos.read_consistency = local; BEGIN; SELECT count(*) FROM paxos.session');
 PaxosCluster::stand_still($pid);
-my $migration = $n1->start_sql("SET paxos.table_locks = local; BEGIN; CREATE TABLE s.new ($key); DROP TABLE s.busy; DROP TABLE s.t; COMMIT");
+my $migration = $n1->start_sql("SET paxos.row_locks = local; BEGIN; CREATE TABLE s.new ($key); DROP TABLE s.busy; DROP TABLE s.t; COMMIT");
 my $locks = q{SET paxos.read_consistency = local; SELECT count(*) > 0 FROM pg_locks WHERE relation = 'paxos.session'::regclass};
 $n2->poll_sql("$locks AND mode = 'ShareRowExclusiveLock' AND granted");
 $reader->ask('DELETE FROM paxos.session');

@@ -15,6 +15,7 @@ CREATE TABLE hot (id int PRIMARY KEY, b text $icu) USING paxos;
 INSERT INTO hot VALUES (1, 'b');
 SQL
 my ($caller, $gate) = map { $n->session } 1, 2;
+$caller->query('SET paxos.row_locks = local');    # for the retries
 
 # Runs the DDL while paxos_txn() computes a default.  A change of the first guard's row then makes it retry.
 sub call_around
@@ -55,7 +56,7 @@ is($caller->query($compare), 't', 'the same session notices that it has got one'
 $caller->query('SET paxos.row_locks = cluster');
 create_table('k int', 1);
 like(call_around("{$delete}", 'ALTER TABLE t DROP id; ALTER TABLE t ADD PRIMARY KEY (k)'), qr/42703/, 'the key is dropped before it is locked');
-$caller->query('RESET paxos.row_locks');
+$caller->query('SET paxos.row_locks = local');
 
 create_table(qq{a text COLLATE "C", b text $icu}, q{'a', 'b'});
 is(call_around(qq[{$delete, "where": {"a <": "Z", "b <": "z"}}], "ALTER TABLE t ALTER a TYPE text $icu"), 'true', 'a column gets another collation');

@@ -4,7 +4,7 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 2, conf => "paxos.ddl = 'all'\npaxos.table_locks = cluster\n");
+my $c = PaxosCluster->new(nodes => 2, conf => "paxos.ddl = 'all'\n");
 my ($n1, $n2) = $c->nodes;
 $n1->sql('CREATE TABLE t (n int) USING paxos; CREATE VIEW v0 AS TABLE t');
 $n1->sql(sprintf 'CREATE VIEW v%1$d AS SELECT a.n FROM v%2$d a, v%2$d b', $_, $_ - 1) for 1 .. 14;

@@ -12,7 +12,7 @@ my ($n1, $n2) = $c->nodes;
 $n2->sql(q{UPDATE pg_attribute SET attcollation = 0 WHERE attrelid = 'paxos.notification'::regclass AND attname IN ('channel', 'payload')});
 my $listener = $n2->session;
 $listener->query('LISTEN news');
-$n1->sql(q{SET paxos.notify_always = on; SELECT pg_notify('news', p) FROM unnest('{a,A}'::text[]) p});
+$n1->sql(q{SELECT pg_notify('news', p) FROM unnest('{a,A}'::text[]) p});
 $c->await_equal;
 $n2->poll_sql('SELECT count(*) = 0 FROM paxos.notification');
 like($listener->query('SELECT; SELECT'), qr/payload "a".*payload "A"/s, 'both are delivered');

@@ -29,7 +29,7 @@ sub key_with
 	return $key < $words / 2 ? $key : $key - $words;
 }
 
-my $c = PaxosCluster->new(nodes => 2, conf => 'paxos.row_locks = cluster');
+my $c = PaxosCluster->new(nodes => 2);
 my ($near, $far) = $c->nodes;
 $_->sql('CREATE ROLE app LOGIN') for $c->nodes;
 $near->sql($_) for map({ "CREATE TABLE $_ (id bigint PRIMARY KEY, n int) USING paxos" } qw(open closed)),

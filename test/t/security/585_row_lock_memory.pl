@@ -7,7 +7,7 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 2, conf => 'paxos.row_locks = cluster');
+my $c = PaxosCluster->new(nodes => 2);
 my ($near, $far) = $c->nodes;
 $_->sql('CREATE ROLE greedy') for $c->nodes;
 $near->sql($_) for 'CREATE TABLE hoard (id int PRIMARY KEY) USING paxos', 'GRANT ALL ON hoard TO greedy',

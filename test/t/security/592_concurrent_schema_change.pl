@@ -34,7 +34,7 @@ my @cases = (
 for my $case (@cases)
 {
 	my ($ddl, $change, $undo) = @$case;
-	is($holder->query("BEGIN; SET LOCAL paxos.table_locks = local; $ddl") . $changer->query($change), '', "$ddl, and meanwhile $change");
+	is($holder->query("BEGIN; SET LOCAL paxos.row_locks = local; $ddl") . $changer->query($change), '', "$ddl, and meanwhile $change");
 	like($holder->query('COMMIT'), qr/ERROR:  40001/, 'without locks on all nodes, COMMIT fails') or BAIL_OUT('node 2 cannot apply it');
 	$n2->sql($undo, user => 'app');
 	$n1->sql('SELECT paxos_barrier()');

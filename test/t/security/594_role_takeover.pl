@@ -66,7 +66,7 @@ locally($n3, 'CREATE ROLE dba SUPERUSER LOGIN');
 $n3->stop;
 $n1->sql('CREATE ROLE dba', user => 'manager');
 $n3->start;
-$n3->poll_sql(q{SET paxos.read_consistency = local; SET paxos.transparent_reads = off; SELECT count(*) FROM paxos.alarms WHERE alarm = 'stuck'}, 1);
+$n3->poll_sql(q{SET paxos.read_consistency = local; SELECT count(*) FROM paxos.alarms WHERE alarm = 'stuck'}, 1);
 like($n3->log_since(0), qr/local superuser "dba" blocks replication/, 'the node waits for its administrator');
 is(locally($n3, 'SHOW is_superuser', user => 'dba'), 'on', 'who can still log in');
 locally($n3, 'ALTER ROLE dba RENAME TO dba3');

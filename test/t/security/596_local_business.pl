@@ -51,8 +51,8 @@ ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO PUBLIC; ALTER ROLE app IN DAT
 SELECT string_agg(DISTINCT amname, ' ') FROM pg_class JOIN pg_am m ON m.oid = relam WHERE relkind = 'r';
 VACUUM a; DROP SCHEMA paxos, public CASCADE; CREATE SCHEMA public; DISCARD ALL;
 END
-my $settings = join '', map { "SET paxos.$_;" } 'ddl = database', 'row_locks = cluster', 'table_locks = cluster', 'advisory_locks = cluster',
-  'sequences = ordered', 'transparent_reads = on', 'read_consistency = linearizable', 'notify = on', 'notify_always = on', 'local_writes = refuse';
+my $settings = join '', map { "SET paxos.$_;" } 'ddl = database', 'row_locks = cluster', 'advisory_locks = cluster',
+  'sequences = ordered', 'read_consistency = linearizable', 'notify = on', 'local_writes = refuse';
 
 # Without a majority, whatever went to the cluster would fail.
 $n2->stop;

@@ -15,7 +15,7 @@ $n1->sql('GRANT CREATE ON SCHEMA public TO app');
 # Node 1 would object in advance.
 $n1->sql('SET paxos.ddl = tables; REVOKE EXECUTE ON FUNCTION paxos.try_statement FROM paxos_peer');
 my ($one, $two) = map { $_->session(%app) } $n1, $n2;
-$_->query('SET paxos.table_locks = local') for $one, $two;
+$_->query('SET paxos.row_locks = local') for $one, $two;
 my $round = 0;
 
 # Returns the SQL for a definition, and for a change that does not go with it.
@@ -57,15 +57,9 @@ for my $kind ('trigger', 'extension', 'statistics', 'view')
 		# Node 2 tries its statement before it has applied the other.
 		($early, $late) = $reversed ? reverse(rivals($kind)) : rivals($kind);
 		$c->await_equal;
-		$_->query('SET paxos.transparent_reads = off; SET paxos.read_consistency = local') for $one, $two;
-		$n2->await_log_table;
-		$n2->held_back(sub {
-			is($one->query($early), '', "$early is decided first");
-			my $slot = $one->query('SELECT applied FROM paxos.status');
-			$two->ask($late);
-			$n1->await_commands($slot);
-		});
-		like($two->answer, qr/42725|42883|2BP01|0A000/, 'the other statement is retried, and fails');
+		$_->query('SET paxos.read_consistency = local') for $one, $two;
+		my $answer = $n2->overtaken($two, $late, sub { is($one->query($early), '', "$early is decided first") });
+		like($answer, qr/42725|42883|2BP01|0A000/, 'the other statement is retried, and fails');
 	}
 }
 

@@ -25,6 +25,9 @@ $follower->poll_sql("SELECT $beat > 0");
 $follower->conf(q{paxos.election_timeout = '12s'});
 $follower->reload;
 
+# A linearizable read would need that connection.
+local $ENV{PGOPTIONS} = '-c paxos.read_consistency=local';
+
 # The next heartbeat is due within four seconds, and does not reach the leader's proposer.
 my $forwarder = $leader->sql(q{SELECT pid FROM pg_stat_activity WHERE application_name LIKE 'paxos forward%'});
 PaxosCluster::stand_still($forwarder);

@@ -24,7 +24,7 @@ sub delayed
 	$issuer->ask($statement);
 	$n2->poll_sql('SELECT count(*) > 0 FROM pg_locks WHERE NOT granted') if $session == $remote;
 	$n1->poll_sql("SELECT count(*) > 0 FROM pg_stat_activity WHERE pid = $issuer->{pid} AND state = 'active' AND wait_event IS NOT NULL");
-	$n1->sql("SET paxos.table_locks = local; SET lock_timeout = '20s'; $meanwhile") if $meanwhile;
+	$n1->sql("SET paxos.row_locks = local; SET lock_timeout = '20s'; $meanwhile") if $meanwhile;
 	$session->query('COMMIT');
 	return $issuer->answer;
 }

@@ -17,11 +17,12 @@ $n->sql(q{CREATE TABLE t (id int PRIMARY KEY, v wrapped) USING paxos; INSERT INT
 $c->await_equal;
 
 my $admin = $m->session;
+$admin->query('SET paxos.row_locks = local');
 $m->held_back(
 	sub {
 		$admin->ask('DELETE FROM t WHERE id = 1 RETURNING v');
 		$n->poll_sql('SELECT count(*) = 0 FROM t');
-		$n->sql('SET paxos.table_locks = local; BEGIN; DROP DOMAIN wrapped CASCADE; ALTER TYPE single DROP ATTRIBUTE a, ADD ATTRIBUTE b tells; COMMIT',
+		$n->sql('SET paxos.row_locks = local; BEGIN; DROP DOMAIN wrapped CASCADE; ALTER TYPE single DROP ATTRIBUTE a, ADD ATTRIBUTE b tells; COMMIT',
 			user => 'app');
 		PaxosCluster::stand_still($admin->{pid});
 	});

@@ -5,7 +5,7 @@ use PaxosCluster;
 use PaxosWire qw(parse bind_portal execute sync_point);
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 2, conf => "paxos.table_locks = cluster\nstatement_timeout = 30s\n");
+my $c = PaxosCluster->new(nodes => 2, conf => "statement_timeout = 30s\n");
 my ($n) = $c->nodes;
 $n->sql(<<'SQL');
 CREATE TABLE t (id int PRIMARY KEY, v int) USING paxos;

@@ -29,7 +29,7 @@ sub overtaken
 	$n->poll_sql("SELECT wait_event FROM pg_stat_activity WHERE pid = $session->{pid}", 'advisory');
 	$n->held_back(
 		sub {
-			$m->sql("SET paxos.table_locks = local; $other");
+			$m->sql("SET paxos.row_locks = local; $other");
 			my $slot = $m->sql_after_barrier('SELECT applied FROM paxos.status');
 			$gate->close;
 			$m->await_commands($slot, 1);
@@ -39,7 +39,7 @@ sub overtaken
 	return $answer;
 }
 
-overtaken('DO $$BEGIN SET paxos.table_locks = local; CLUSTER t USING t_pkey; RESET paxos.table_locks; PERFORM record_twice(); END$$',
+overtaken('DO $$BEGIN SET paxos.row_locks = local; CLUSTER t USING t_pkey; RESET paxos.row_locks; PERFORM record_twice(); END$$',
 	'INSERT INTO t VALUES (2, 2)');
 is($n->sql_after_barrier('SELECT count(*) FROM t'), 2, 'no row is applied to a table that is being clustered');
 like(overtaken('SELECT while_planning(), v FROM t', 'ALTER TABLE t ALTER v TYPE bigint'), qr/ERROR:  4000[13]/, 'no table is altered under a query');

@@ -38,7 +38,7 @@ for my $case (
 	is(delayed('LOCK t IN ROW EXCLUSIVE MODE', "BEGIN; $ddl", 'SELECT'), '', "$privilege suffices after a wait");
 	like(delayed('LOCK t IN ROW EXCLUSIVE MODE', "BEGIN; $ddl", 'REVOKE ALL ON t FROM app'), qr/42501/, 'unless it has been revoked');
 }
-for my $mode ('BEGIN', 'SET paxos.table_locks = cluster')
+for my $mode ('SET paxos.row_locks = local; BEGIN', 'SET paxos.row_locks = cluster')
 {
 	$n->sql('GRANT owners TO app; ALTER TABLE t OWNER TO owners');
 	like(delayed('TABLE t', "$mode; ALTER TABLE t OWNER TO app", 'REVOKE owners FROM app'), qr/42501/, "a local membership counts: $mode");
@@ -49,7 +49,7 @@ $n->sql('GRANT owners TO app; GRANT CREATE ON SCHEMA public TO owners');
 like(delayed('LOCK t IN SHARE MODE', 'CREATE INDEX CONCURRENTLY ON t (id)', 'REVOKE owners FROM app'), qr/42501.*must be owner/, 'and for a concurrent build');
 
 $n->sql($_) for 'SELECT paxos_replicate_database()', 'CREATE POLICY p ON t USING (false); CREATE RULE r AS ON DELETE TO t DO INSTEAD NOTHING';
-for my $statement ('DROP POLICY p ON t', 'DROP RULE r ON t', q{SET paxos.table_locks = local; SELECT paxos_record_changes('t', NULL)})
+for my $statement ('DROP POLICY p ON t', 'DROP RULE r ON t', q{SET paxos.row_locks = local; SELECT paxos_record_changes('t', NULL)})
 {
 	$n->sql('ALTER TABLE t OWNER TO app');
 	like(delayed('ALTER TABLE t OWNER TO owners', $statement, 'SELECT'), qr/42501/, "a former owner cannot $statement");

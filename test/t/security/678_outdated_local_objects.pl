@@ -44,7 +44,7 @@ $n->sql(q{CREATE TYPE mine AS ENUM ('a'); CREATE FUNCTION code(mine) RETURNS tex
 $m->sql_after_barrier('SET paxos.ddl = tables; CREATE CAST (mine AS text) WITH FUNCTION code(mine)', user => 'app');
 my $view = q{CREATE VIEW shown AS SELECT 'a'::mine::text};
 $m->sql("SET paxos.ddl = tables; $view");
-$n->sql("SET paxos.table_locks = local; $view");
+$n->sql("SET paxos.row_locks = local; $view");
 $m->poll_sql(q{SELECT count(*) FROM paxos.alarms WHERE detail LIKE '%local view public.shown blocks%'}, 1);
 $m->sql('SET paxos.ddl = tables; SET paxos.read_consistency = local; DROP VIEW shown; DROP CAST (mine AS text)');
 is($m->sql_after_barrier('TABLE shown'), 'a', 'nor is a view that uses a cast which the origin lacks');

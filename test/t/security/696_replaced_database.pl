@@ -13,7 +13,7 @@ for my $statement ('DROP DATABASE app', 'ALTER DATABASE app RENAME TO old')
 	$n->sql("SELECT paxos_barrier()");
 	$n->sql("$statement;\nALTER DATABASE other RENAME TO app", database => 'postgres', user => 'owner');
 	my @logins = map { $n->start_sql('SELECT 1', user => 'guest', options => $_) } '-c paxos.report_read_only=on',
-	  '-c paxos.transparent_reads=on -c paxos.read_consistency=linearizable -c default_transaction_isolation=serializable';
+	  '-c paxos.read_consistency=linearizable -c default_transaction_isolation=serializable';
 	is($n->finish_sql($_)->{out}, 1, "a client can log in after $statement") for @logins;
 	unlike($n->log_since(0), qr/terminated by signal/, 'no process has crashed');
 	$c->stop_all;
@@ -33,7 +33,7 @@ $m->poll_sql('SELECT state FROM paxos.status', 'no cluster');
 my $holder = $n->session;
 is($holder->query('BEGIN; LOCK TABLE t IN EXCLUSIVE MODE; SELECT pg_try_advisory_lock(1)'), 't', 'a node holds locks');
 $m->sql("DROP DATABASE app;\nALTER DATABASE old RENAME TO app", @outside);
-my @attempts = map { $m->start_sql("SET paxos.read_consistency = local; $_", options => '-c paxos.report_read_only=off -c paxos.transparent_reads=off') }
+my @attempts = map { $m->start_sql("SET paxos.read_consistency = local; $_", options => '-c paxos.report_read_only=off') }
   'SELECT pg_try_advisory_lock(1)', 'BEGIN; LOCK TABLE t IN EXCLUSIVE MODE NOWAIT';
 is($m->finish_sql($attempts[0])->{out}, 'f', 'the other does not grant the advisory lock');
 is($m->finish_sql($attempts[1])->{sqlstate}, '55P03', 'nor the table lock');

@@ -44,7 +44,7 @@ for my $case (
 	my ($cause, $object, $definition, $ddl, $has_definition) = @$case;
 	$m->sql_after_barrier("$LOCAL; CREATE $definition", @app);
 	my $at = $m->log_size;
-	$n->sql("SET paxos.table_locks = local; $ddl");
+	$n->sql("SET paxos.row_locks = local; $ddl");
 	my $slot = $n->sql('SELECT applied FROM paxos.status');
 	my $objects = sub { $m->log_since($at) =~ /A local object can have caused this/ };
 	PaxosCluster::poll('the node to meet the command', sub { $objects->() || $m->sql("SELECT applied >= $slot FROM paxos.status") eq 't' });

@@ -9,7 +9,7 @@ use Test::More;
 my $c = PaxosCluster->new(nodes => 2);
 my ($n1, $n2) = $c->nodes;
 my %app = (user => 'app');
-my $LOCAL = 'SET paxos.ddl = tables; SET paxos.transparent_reads = off; SET paxos.read_consistency = local;';
+my $LOCAL = 'SET paxos.ddl = tables; SET paxos.read_consistency = local;';
 my $SWAP = "$LOCAL BEGIN; SET lock_timeout = 100; ALTER SCHEMA a RENAME TO c; ALTER SCHEMA b RENAME TO a; ALTER SCHEMA c RENAME TO b; COMMIT";
 $n1->sql('CREATE ROLE app LOGIN; GRANT CREATE ON DATABASE postgres TO app; SELECT paxos_replicate_database()');
 $_->sql("$LOCAL CREATE SCHEMA a; CREATE SCHEMA b", %app) for $n1, $n2;

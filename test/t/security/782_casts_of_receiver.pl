@@ -22,7 +22,7 @@ sub with_cast
 	my ($function, $sql) = @_;
 	my $at = $n2->log_size;
 	$n2->sql("$LOCAL; CREATE CAST (grade AS text) WITH FUNCTION $function AS ASSIGNMENT", %guest);
-	$n1->sql("SET paxos.table_locks = local; $sql");
+	$n1->sql("SET paxos.row_locks = local; $sql");
 	my $applied = $n1->sql('SELECT applied FROM paxos.status');
 	my $names_cast = sub { $n2->log_since($at) =~ /cast from \S*grade to text is local|Drop the cast/ };
 	PaxosCluster::poll('node 2 to meet the command', sub { $names_cast->() || $n2->sql("SELECT applied >= $applied FROM paxos.status") eq 't' });

@@ -27,7 +27,7 @@ sub with_local
 	my ($object, $definition, $sql) = @_;
 	my $at = $n2->log_size;
 	$n2->sql("$LOCAL; CREATE $object $definition", %guest);
-	$n1->sql("SET paxos.table_locks = local; " . unasked($sql));
+	$n1->sql("SET paxos.row_locks = local; " . unasked($sql));
 	my $applied = $n1->sql('SELECT applied FROM paxos.status');
 	my $objects = sub { $n2->log_since($at) =~ /is local to this node|belongs to role "guest"/ };
 	PaxosCluster::poll('node 2 to meet the command', sub { $objects->() || $n2->sql("SELECT applied >= $applied FROM paxos.status") eq 't' });

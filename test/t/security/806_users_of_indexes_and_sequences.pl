@@ -42,20 +42,14 @@ for my $sequence (qw(drawn_a_seq owned))
 
 # Node 2 tries its statement before it has applied the view.
 my $late = $n2->session(%app);
-$late->query('SET paxos.table_locks = local; SET paxos.transparent_reads = off; SET paxos.read_consistency = local');
+$late->query('SET paxos.row_locks = local; SET paxos.read_consistency = local');
 for my $sql ('DROP TABLE NAME', 'ALTER TABLE NAME SET ACCESS METHOD heap')
 {
 	my $t = 't' . ++$round;
 	$n1->sql("CREATE TABLE $t (a int PRIMARY KEY)", %app);
 	$c->await_equal;
-	$n2->await_log_table;
-	$n2->held_back(sub {
-		$n1->sql("CREATE VIEW uses_$t AS SELECT '${t}_pkey'::regclass", %app);
-		my $slot = $n1->sql('SELECT applied FROM paxos.status');
-		$late->ask($sql =~ s/NAME/$t/r);
-		$n1->await_commands($slot);
-	});
-	like($late->answer, qr/2BP01/, "$sql fails after a concurrent CREATE VIEW");
+	my $view = "SET paxos.row_locks = local; CREATE VIEW uses_$t AS SELECT '${t}_pkey'::regclass";
+	like($n2->overtaken($late, $sql =~ s/NAME/$t/r, sub { $n1->sql($view, %app) }), qr/2BP01/, "$sql fails after a concurrent CREATE VIEW");
 }
 
 PaxosSchema::resync($c, $n2);

@@ -34,7 +34,7 @@ sub meanwhile
 	my $at = $n2->log_size;
 	my $paused = q{SELECT count(*) = 1 FROM pg_stat_activity WHERE application_name = 'ddl_command_%s'};
 	$n2->sql(q{INSERT INTO gate VALUES ('ddl_command_start'), ('ddl_command_end')});
-	$n1->sql("SET paxos.table_locks = local; $sql");
+	$n1->sql("SET paxos.row_locks = local; $sql");
 	my $applied = sprintf('SELECT applied >= %d FROM paxos.status', $n1->sql('SELECT applied FROM paxos.status'));
 	$n2->poll_sql(sprintf($paused, 'start'));
 	$n2->sql("$LOCAL; CREATE $create", %guest);

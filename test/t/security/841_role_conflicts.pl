@@ -96,7 +96,7 @@ $n1->sql(q{ALTER ROLE app PASSWORD 'new'; ALTER ROLE app SET jit = off});
 same_roles('an open transaction of another database does not block a change', $n1, $n2);
 
 # Without cluster-wide locks, certification decides.  test/t/ddl/547_object_locks.pl has the waits.
-local $ENV{PGOPTIONS} = '-c paxos.table_locks=local';
+local $ENV{PGOPTIONS} = '-c paxos.row_locks=local';
 my ($one, $two) = map { $_->session } $n1, $n2;
 $two->query('BEGIN; REVOKE reader FROM app');
 $n1->sql('GRANT reader TO app');
@@ -123,16 +123,10 @@ like($two->end, qr/40001/, 'DROP ROLE fails if the role gets a privilege before 
 locally($n3, 'CREATE TABLE kept (); ALTER TABLE kept OWNER TO twin');
 $n3->stop;
 $n1->sql('SET paxos.ddl = tables; REVOKE EXECUTE ON FUNCTION paxos.check_roles FROM paxos_peer');
-$_->query('SET paxos.transparent_reads = off; SET paxos.read_consistency = local; SET paxos.table_locks = local') for $one, $two;
+$_->query('SET paxos.read_consistency = local') for $one, $two;
 $c->await_equal;
-$n2->await_log_table;
-$n2->held_back(sub {
-	is($one->query('DROP ROLE twin'), '', 'DROP ROLE is decided first');
-	my $slot = $one->query('SELECT applied FROM paxos.status');
-	$two->ask('REVOKE SELECT ON t FROM twin');
-	$n1->await_commands($slot);
-});
-like($two->answer, qr/42704: role "twin" does not exist/, 'a statement that is decided after DROP ROLE is retried');
+my $answer = $n2->overtaken($two, 'REVOKE SELECT ON t FROM twin', sub { is($one->query('DROP ROLE twin'), '', 'DROP ROLE is decided first') });
+like($answer, qr/42704: role "twin" does not exist/, 'a statement that is decided after DROP ROLE is retried');
 $n3->start;
 locally($n3, 'DROP TABLE kept') if attribute($n3, 'twin', 'count(*)');
 locally($n3, 'DROP ROLE twin');

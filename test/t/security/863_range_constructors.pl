@@ -23,7 +23,7 @@ sub beside_constructor
 	my ($setup, $sql) = @_;
 	my $at = $n2->log_size;
 	$n2->sql("$LOCAL; CREATE TYPE same AS RANGE (subtype = int); ALTER TYPE same RENAME TO span; $setup", %guest);
-	$n1->sql("SET paxos.table_locks = local; $sql");
+	$n1->sql("SET paxos.row_locks = local; $sql");
 	my $applied = $n1->sql('SELECT applied FROM paxos.status');
 	my $APPLIED = "SELECT applied >= $applied FROM paxos.status";
 	my $objects = sub { $n2->log_since($at) =~ /function public.same\(.*belongs to role "guest"/ };

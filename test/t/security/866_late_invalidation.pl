@@ -15,7 +15,7 @@ $c->await_equal;
 
 my $guest = $n2->session(user => 'guest');
 $guest->query(qq{$LOCAL CREATE CAST (grade AS text) WITH FUNCTION pg_column_compression("any") AS ASSIGNMENT});
-$n1->sql('SET paxos.table_locks = local; ALTER TABLE t ALTER v TYPE text');
+$n1->sql('SET paxos.row_locks = local; ALTER TABLE t ALTER v TYPE text');
 my $slot = $n1->sql('SELECT applied FROM paxos.status');
 PaxosCluster::poll('node 2 to object', sub { $n2->log_since(0) =~ /is local to this node/ });
 

@@ -14,7 +14,7 @@ $_->sql('CREATE ROLE bob LOGIN') for $c->nodes;
 my $reader = $node->session(user => 'bob');
 $reader->query('BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1');
 
-$origin->sql("SET paxos.notify_always = on; SELECT count(pg_notify('c', i::text)) FROM generate_series(1, $count) i", user => 'bob');
+$origin->sql("SELECT count(pg_notify('c', i::text)) FROM generate_series(1, $count) i", user => 'bob');
 $node->poll_sql(q{SELECT n_tup_del FROM pg_stat_all_tables WHERE relid = 'paxos.notification'::regclass}, $count);
 my $read = $node->sql(<<'SQL');
 SELECT seq_tup_read + (SELECT coalesce(sum(idx_tup_read), 0) FROM pg_stat_all_indexes i WHERE i.relid = t.relid)

@@ -43,7 +43,7 @@ my $holder = $n2->session(%app);
 $n2->held_back(
 	sub {
 		$n1->sql("SET paxos.ddl = 'all'; CREATE FUNCTION created(a.t) $DEFINER (SELECT current_user FROM gate)", %app);
-		$holder->query('BEGIN; SET LOCAL paxos.table_locks = local; LOCK gate');
+		$holder->query('BEGIN; SET LOCAL paxos.row_locks = local; LOCK gate');
 	});
 swap_when_worker_waits('relation', 'a', 'b');
 $holder->query('ROLLBACK');

@@ -75,7 +75,7 @@ is( $app->query(
 
 # ---- LOCK TABLE ----
 like(redirected(TABLE => 'session', 'BEGIN; LOCK session'), qr/permission denied to lock table paxos\.session/, 'an internal table');
-$app->query('ROLLBACK; SET paxos.table_locks = cluster');
+$app->query('ROLLBACK');
 is(redirected(TABLE => 't', 'BEGIN; LOCK t'), '', 'a consensus table');
 is($n2->sql(q{SELECT count(*) FROM pg_locks WHERE relation = 't'::regclass AND mode = 'AccessExclusiveLock'}), 1,
 	'is locked on the other node, too');

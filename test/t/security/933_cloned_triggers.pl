@@ -27,10 +27,10 @@ is($n2->sql(q{SELECT string_agg(adrelid::regclass::text, ',' ORDER BY adrelid::r
 $n1->sql($_, %app) for 'ALTER TABLE top DETACH PARTITION middle', 'DROP TRIGGER t ON top';
 $n1->sql('REVOKE TRIGGER ON leaf FROM app');
 my $lagging = $n2->session(%app);
-$lagging->query('SELECT paxos_barrier(); SET paxos.read_consistency = local; SET paxos.table_locks = local');
+$lagging->query('SELECT paxos_barrier(); SET paxos.read_consistency = local; SET paxos.row_locks = local');
 $n2->held_back(
 	sub {
-		$n1->sql('SET paxos.table_locks = local; CREATE TRIGGER t BEFORE INSERT ON top FOR EACH ROW EXECUTE FUNCTION own()', %app);
+		$n1->sql('SET paxos.row_locks = local; CREATE TRIGGER t BEFORE INSERT ON top FOR EACH ROW EXECUTE FUNCTION own()', %app);
 		$lagging->ask($attach);
 		$n2->poll_sql(qq{SELECT wait_event_type = 'Extension' FROM pg_stat_activity WHERE pid = $lagging->{pid}});
 	});

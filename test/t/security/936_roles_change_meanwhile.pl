@@ -15,10 +15,10 @@ $n1->sql('GRANT team TO other', %app);    # since version 16, a role revokes onl
 $n1->sql(q{CREATE TYPE single AS (y int); CREATE TABLE s.t (y int PRIMARY KEY, h hstore); INSERT INTO s.t VALUES (1, 'y=>2')}, %app);
 
 my $one = $n2->session(user => 'one');
-$one->query('SELECT paxos_barrier(); SET paxos.read_consistency = local; SET paxos.table_locks = local');
+$one->query('SELECT paxos_barrier(); SET paxos.read_consistency = local; SET paxos.row_locks = local');
 $n2->held_back(
 	sub {
-		$n1->sql('SET paxos.table_locks = local; ALTER ROLE one RENAME TO former; ALTER ROLE two RENAME TO one');
+		$n1->sql('SET paxos.row_locks = local; ALTER ROLE one RENAME TO former; ALTER ROLE two RENAME TO one');
 		$one->ask('CREATE TABLE filled AS SELECT 1 AS a');
 		$n2->poll_sql(qq{SELECT wait_event_type = 'Extension' FROM pg_stat_activity WHERE pid = $one->{pid}});
 	});

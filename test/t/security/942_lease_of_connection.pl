@@ -57,6 +57,6 @@ $node->sql('GRANT EXECUTE ON FUNCTION paxos_leave_cluster TO alice');
 is($node->try('SELECT paxos_leave_cluster(force => true)', %alice)->{err}, '', 'EXECUTE is enough to leave the cluster');
 $node->sql('DROP EXTENSION paxos_ext CASCADE');
 PaxosCluster::poll('a database without the extension has the errors of PostgreSQL',
-	sub { $node->try('TABLE missing', options => '-c paxos.read_consistency=linearizable -c paxos.transparent_reads=on')->{sqlstate} eq '42P01' });
+	sub { $node->try('TABLE missing')->{sqlstate} eq '42P01' });
 
 done_testing();

@@ -30,7 +30,7 @@ $node->poll_sql(q{SELECT count(*) > 0 FROM pg_locks JOIN pg_stat_activity USING 
 
 my $holder = $node->session;
 $holder->query(q{SELECT paxos_session('2s')});
-$origin->sql("SET paxos.notify_always = on; NOTIFY c, 'n$_'; SELECT pg_sleep(1)") for 1 .. 6;
+$origin->sql("NOTIFY c, 'n$_'; SELECT pg_sleep(1)") for 1 .. 6;
 $node->sql('SELECT paxos_barrier()');
 ok($node->poll_sql('SELECT count(*) FROM paxos.notification', 0), 'new notifications are delivered');
 is($node->sql("SELECT count(*) FROM pg_stat_activity WHERE pid = $holder->{pid}"), 1, 'a short lease is renewed meanwhile');
