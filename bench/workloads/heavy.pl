@@ -66,10 +66,9 @@ sub postgres
 
 sub cluster
 {
-	my ($replicated) = @_;
 	my $c = PaxosCluster->new(nodes => 3, fsync => 1, impatient => 1, prepare => \&place_wal, conf => $conf);
 	$c->await_followers;
-	$c->node(1)->sql('SELECT paxos_replicate_database()') if $replicated;
+	$c->node(1)->sql('SELECT paxos_replicate_database()');
 	return ($c, 'USING paxos', $c->nodes);
 }
 
@@ -233,7 +232,7 @@ sub measure
 	return ((map { sprintf '%.1f', $_ } $took, $used), int $written, @wal, $small_wait, $big_wait, $small_errors + $big_errors, map { scalar readline $_ } @watchers);
 }
 
-my @systems = (postgres => \&postgres, tables => sub { cluster(0) }, replicated => sub { cluster(1) });
+my @systems = (postgres => \&postgres, replicated => \&cluster);
 my %system = @systems;
 my @wanted = @ARGV ? @ARGV : grep { !ref } @systems;
 $system{$_} or die "no system is called $_\n" for @wanted;

@@ -46,9 +46,9 @@ my $cold = update_one_of('pgbench_accounts', 'aid', 'abalance', $ACCOUNTS);
 sub variants
 {
 	my ($scale, %options) = @_;
-	my ($without, $with) = map { PaxosCluster->new(nodes => 3, fsync => 1, impatient => 1, conf => 'shared_buffers = 512MB', %options) } 1, 2;
-	$with->node(1)->sql('SELECT paxos_replicate_database()');
-	for my $c ($without, $with)
+	my ($relaxed, $default) = map { PaxosCluster->new(nodes => 3, fsync => 1, impatient => 1, conf => "shared_buffers = 512MB\n$_", %options) }
+	  "paxos.row_locks = local\npaxos.sequences = interleaved", '';
+	for my $c ($relaxed, $default)
 	{
 		my $leader = $c->await_followers;
 		local $ENV{PGOPTIONS} = '-c paxos.ddl=database -c paxos.statement_timeout=10min';
@@ -60,9 +60,9 @@ sub variants
 		$_->sql('VACUUM ANALYZE; CHECKPOINT') for $c->nodes;
 	}
 	return (
-		{ name => 'not replicated', cluster => $without, reads => 'local' },
-		{ name => 'replicated, local reads', cluster => $with, reads => 'local' },
-		{ name => 'replicated', cluster => $with, reads => 'linearizable' });
+		{ name => 'relaxed', cluster => $relaxed, reads => 'local' },
+		{ name => 'local reads', cluster => $default, reads => 'local' },
+		{ name => 'defaults', cluster => $default, reads => 'linearizable' });
 }
 
 sub nodes_at
@@ -117,7 +117,7 @@ sub turn
 sub heading
 {
 	my ($text) = @_;
-	print "\n$text\n\n| workload | clients at | clients | database | per second | ratio | quartiles | median ms | 99th percentile | retries each |\n",
+	print "\n$text\n\n| workload | clients at | clients | settings | per second | ratio | quartiles | median ms | 99th percentile | retries each |\n",
 	  "| --- | --- | ---: | --- | ---: | ---: | --- | ---: | ---: | ---: |\n";
 	return;
 }

@@ -52,10 +52,10 @@ sub postgres
 
 sub cluster
 {
-	my ($name, $replicated, $build) = @_;
+	my ($name, $build) = @_;
 	my $c = PaxosCluster->new(nodes => 3, fsync => 1, impatient => 1, conf => $conf, $build ? (builds => [ ($build) x 3 ]) : ());
-	$c->node(1)->sql('SELECT paxos_replicate_database()') if $replicated;
-	local $ENV{PGOPTIONS} = '-c paxos.ddl=database -c paxos.statement_timeout=10min';
+	$c->node(1)->sql('SELECT paxos_replicate_database()');
+	local $ENV{PGOPTIONS} = '-c paxos.statement_timeout=10min';
 	sysbench('read_write', 1, 'prepare', $c->await_followers);
 	$c->await_equal;
 	$_->sql('VACUUM ANALYZE; CHECKPOINT') for $c->nodes;
@@ -143,11 +143,11 @@ sub apply_rate
 my %known = map { $_ => 1 } @WORKLOADS, 'apply';
 my @wanted = @ARGV ? @ARGV : (@WORKLOADS, 'apply');
 $known{$_} or die "no part is called $_\n" for @wanted;
-my @systems = (postgres(), cluster('consensus tables', 0), cluster('replicated database', 1));
+my @systems = (postgres(), cluster('paxos_ext'));
 for my $build (glob "$ENV{PAXOS_WORK}/builds/*")
 {
 	my $name = $build =~ s{.*/}{}r;
-	push @systems, cluster("consensus tables, $name", 0, readlink $build), cluster("replicated database, $name", 1, readlink $build);
+	push @systems, cluster("paxos_ext $name", readlink $build);
 }
 
 print "$TABLES tables of $ROWS rows\n\n",
