@@ -80,7 +80,8 @@ typedef struct px_lock_view
 	px_usec timeout_us; /* a node that is silent for so long loses its locks */
 	px_usec lag_us;     /* and one that stalls or lags for so long; 0: never */
 	px_usec heartbeat_us;
-	bool draining; /* this node is about to stop */
+	bool draining;    /* this node is about to stop */
+	bool keeps_keyed; /* all members can keep a table for keyed operations */
 	const px_config *config;
 	int n_connected; /* members that this node is connected to, including itself */
 	px_node connected[PX_MAX_MEMBERS];

@@ -8,7 +8,9 @@
  *
  *	- a row, with the intent lock on its table, if only that node has requested the row;
  *	- all rows of a table FOR KEY SHARE, or all its drawn numbers, if nobody has requested a conflicting mode.  All nodes
- *	  can keep these at once, so that foreign keys and serial keys need no message.
+ *	  can keep these at once, so that foreign keys and serial keys need no message;
+ *	- all rows of a table for keyed operations, if no transaction has requested a conflicting mode.  All nodes can keep
+ *	  these, too.  A recall delays a transaction, so it starts a *pause*, which lasts while such transactions keep coming.
  *
  * A transaction that knows its next rows can also have them kept *ahead*, without advice.  These locks serve only that
  * transaction and end with it.  It still takes its own locks one by one, so other transactions cannot tell.
@@ -33,7 +35,10 @@ typedef struct run
 	uint32_t tag; /* more bits of the key */
 	px_node node; /* 0 for a table */
 	uint16_t length;
+	uint32_t paused_at; /* in milliseconds, which may wrap around; 0: never */
 } run;
+
+_Static_assert(sizeof(px_lock_keep) % sizeof(px_usec) == 0, "the times of use are aligned");
 
 static uint32_t
 places_for(uint32_t capacity)
@@ -73,7 +78,7 @@ run_of(px_lock_keep *k, const px_lock_table *t, uint64_t key, px_node node)
 	uint32_t tag = (uint32_t) (key ^ key >> 32);
 
 	if (r->tag != tag || r->node != node)
-		*r = (run){tag, node, 0};
+		*r = (run){.tag = tag, .node = node};
 	return r;
 }
 
@@ -90,12 +95,56 @@ reaches(run *r, uint16_t length)
 	return r->length == length;
 }
 
+/* The run of keyed operations in the lowest of these modes. */
+static run *
+run_of_keyed(px_lock_keep *k, const px_lock_table *t, int64_t table, unsigned modes)
+{
+	return run_of(k, t, px_key_any(table) - (modes & -modes), 0);
+}
+
+static bool
+is_paused(const run *r, px_usec now)
+{
+	return r->paused_at != 0 && (uint32_t) (now / 1000) - r->paused_at < PX_KEEP_PAUSE_US / 1000;
+}
+
+static void
+end_keyed_runs(px_lock_keep *k, const px_lock_table *t, int64_t table, unsigned modes, bool pauses,
+			   px_usec now)
+{
+	for (; modes != 0; modes &= modes - 1)
+	{
+		run *r = run_of_keyed(k, t, table, modes);
+
+		r->length = 0;
+		if (pauses || is_paused(r, now))
+			r->paused_at = (uint32_t) (now / 1000);
+	}
+}
+
+static bool
+keyed_runs_reach(px_lock_keep *k, const px_lock_table *t, const px_lock *request, px_usec now)
+{
+	bool all = k->for_keyed;
+
+	for (unsigned modes = request->modes; modes != 0; modes &= modes - 1)
+	{
+		run *r = run_of_keyed(k, t, request->table, modes);
+
+		all &= reaches(r, PX_KEEP_TABLE_AFTER) && !is_paused(r, now);
+	}
+	return all;
+}
+
 uint8_t
-px_lock_keep_advise(px_lock_keep *k, const px_lock_table *t, const px_lock *request)
+px_lock_keep_advise(px_lock_keep *k, const px_lock_table *t, const px_lock *request, px_usec now)
 {
 	bool keepable = (request->flags & (PX_LOCK_KEYED | PX_LOCK_BRIEF)) == 0;
+	bool is_keyed = (request->flags & PX_LOCK_KEYED) != 0;
 	bool is_row = request->scope == PX_LOCK_ROW;
 
+	if (!is_keyed)
+		end_keyed_runs(k, t, request->table, px_lock_conflicting(request->modes), false, now);
 	for (size_t i = 0; i < sizeof(shared_modes); i++)
 	{
 		uint8_t mode = shared_modes[i];
@@ -106,6 +155,10 @@ px_lock_keep_advise(px_lock_keep *k, const px_lock_table *t, const px_lock *requ
 				 reaches(run_of_table(k, t, request->table, mode), PX_KEEP_TABLE_AFTER))
 			return PX_LOCK_KEEP_TABLE;
 	}
+
+	/* The intent lock of a keyed operation has the modes of all its rows. */
+	if (is_keyed && !is_row && keyed_runs_reach(k, t, request, now))
+		return PX_LOCK_KEEP_TABLE;
 	if (!is_row || request->modes == PX_LOCK_DRAWN)
 		return 0;
 	return reaches(run_of(k, t, request->key, keepable ? request->node : 0), PX_KEEP_ROW_AFTER) &&
@@ -115,9 +168,11 @@ px_lock_keep_advise(px_lock_keep *k, const px_lock_table *t, const px_lock *requ
 }
 
 void
-px_lock_keep_discourage(px_lock_keep *k, const px_lock_table *t, const px_lock *kept)
+px_lock_keep_discourage(px_lock_keep *k, const px_lock_table *t, const px_lock *kept, px_usec now)
 {
-	if (kept->scope == PX_LOCK_TABLE)
+	if ((kept->flags & PX_LOCK_KEYED) != 0)
+		end_keyed_runs(k, t, kept->table, kept->modes, true, now);
+	else if (kept->scope == PX_LOCK_TABLE)
 		run_of_table(k, t, kept->table, kept->modes)->length = 0;
 	else if (kept->scope == PX_LOCK_ROW)
 		run_of(k, t, kept->key, kept->node)->length = 0;
@@ -135,6 +190,24 @@ lacks_intent(px_lock_table *t, const px_lock *kept)
 		   px_lock_keep_find_of(t, kept->owner, &intent, PX_LOCK_GRANTED) == 0;
 }
 
+px_lock_ref
+px_lock_keep_next_row(px_lock_table *t, const px_lock *table, px_lock_ref ref)
+{
+	while (table->scope == PX_LOCK_TABLE && (ref = px_lock_next(t, ref)) != 0)
+	{
+		px_lock row = *px_lock_at(t, ref);
+
+		if (!px_lock_is_kept(&row) || row.scope != PX_LOCK_ROW || row.state != PX_LOCK_GRANTED)
+			continue;
+		row.key = table->key;
+		row.scope = PX_LOCK_INTENT;
+		if (px_lock_blocks(table, &row))
+			break;
+	}
+	return ref;
+}
+
+/* A kept row can outlast its kept intent lock.  Its node would grant it without knowing who has it under the table. */
 bool
 px_lock_keep_is_free(px_lock_table *t, px_lock_ref ref)
 {
@@ -145,7 +218,7 @@ px_lock_keep_is_free(px_lock_table *t, px_lock_ref ref)
 	for (px_lock_ref r = 0; is_free && (r = px_lock_next_of_key(t, kept->key, r)) != 0;)
 		is_free =
 			px_lock_at(t, r)->state > PX_LOCK_GRANTED || !px_lock_blocks(kept, px_lock_at(t, r));
-	return is_free && !lacks_intent(t, kept);
+	return is_free && !lacks_intent(t, kept) && px_lock_keep_next_row(t, kept, 0) == 0;
 }
 
 /* ---- the other nodes ---- */
@@ -153,7 +226,7 @@ px_lock_keep_is_free(px_lock_table *t, px_lock_ref ref)
 bool
 px_lock_keep_includes(const px_lock *kept, const px_lock *lock)
 {
-	if (kept->table != lock->table ||
+	if (kept->table != lock->table || ((kept->flags ^ lock->flags) & PX_LOCK_KEYED) != 0 ||
 		(px_lock_conflicting(lock->modes) & ~px_lock_conflicting(kept->modes)) != 0)
 		return false;
 	return (kept->key == lock->key && kept->scope == lock->scope) ||

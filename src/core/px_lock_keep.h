@@ -11,6 +11,9 @@
 #define PX_KEEP_ROW_AFTER 3
 #define PX_KEEP_TABLE_AFTER 16
 
+/* After a recall, a table is kept for keyed operations again only when no transaction has wanted it for so long. */
+#define PX_KEEP_PAUSE_US UINT64_C(1000000)
+
 /* A lock that is not used for so long is given back. */
 #define PX_KEEP_US UINT64_C(30000000)
 
@@ -19,8 +22,8 @@ typedef struct px_lock_keep
 {
 	uint32_t n_places; /* for this node's kept locks */
 	uint32_t n_runs;
-	uint32_t hand; /* the place that was taken last */
-	uint32_t padding;
+	uint32_t hand;  /* the place that was taken last */
+	bool for_keyed; /* tables may be kept for keyed operations */
 } px_lock_keep;
 
 /* 'capacity' is that of the lock table. */
@@ -30,13 +33,18 @@ extern void px_lock_keep_init(px_lock_keep *k, uint32_t capacity);
 /* ---- the manager ---- */
 
 /* Counts a transaction's request.  Returns PX_LOCK_KEEP_ROW, PX_LOCK_KEEP_TABLE or 0. */
-extern uint8_t px_lock_keep_advise(px_lock_keep *k, const px_lock_table *t, const px_lock *request);
+extern uint8_t px_lock_keep_advise(px_lock_keep *k, const px_lock_table *t, const px_lock *request,
+								   px_usec now);
 
 /* A kept lock has been refused or recalled, so the count starts again. */
-extern void px_lock_keep_discourage(px_lock_keep *k, const px_lock_table *t, const px_lock *kept);
+extern void px_lock_keep_discourage(px_lock_keep *k, const px_lock_table *t, const px_lock *kept,
+									px_usec now);
 
 /* May a node keep this lock, for which it waits?  Not if anybody else holds or awaits a conflicting one. */
 extern bool px_lock_keep_is_free(px_lock_table *t, px_lock_ref ref);
+
+/* The next kept row after 'ref' (0: the first) that conflicts with a lock on its whole table. */
+extern px_lock_ref px_lock_keep_next_row(px_lock_table *t, const px_lock *table, px_lock_ref ref);
 
 /* ---- the other nodes ---- */
 

@@ -379,6 +379,16 @@ inquire_or_grant(px_locks *l, px_lock_ref ref)
 		act(l, PX_LOCK_SEND, question.node, PX_LOCK_MSG_INQUIRE, &question);
 }
 
+static void
+recall(px_locks *l, px_lock *kept)
+{
+	if ((kept->flags & PX_LOCK_RECALLED) != 0)
+		return;
+	kept->flags |= PX_LOCK_RECALLED;
+	px_lock_keep_discourage(keep(l), &l->table, kept, l->now);
+	act(l, PX_LOCK_REPLY, kept->node, PX_LOCK_MSG_RECALL, kept);
+}
+
 /* Returns whether a kept lock blocks the request.  None is granted while the request waits, so once is enough. */
 static bool
 recall_blockers(px_locks *l, const px_lock *request)
@@ -394,28 +404,31 @@ recall_blockers(px_locks *l, const px_lock *request)
 			!px_lock_blocks(kept, request))
 			continue;
 		any = true;
-		if ((kept->flags & PX_LOCK_RECALLED) != 0)
-			continue;
-		kept->flags |= PX_LOCK_RECALLED;
-		px_lock_keep_discourage(keep(l), &l->table, kept);
-		act(l, PX_LOCK_REPLY, kept->node, PX_LOCK_MSG_RECALL, kept);
+		recall(l, kept);
 	}
 	return any;
 }
 
-/* A request to keep a lock never waits.  But an idle kept intent lock must not stand in its way for long. */
+/*
+ * A request to keep a lock never waits.  But idle kept locks must not stand in its way for long.  Kept rows
+ * count as idle once no intent lock is left.
+ */
 static void
 decide_kept(px_locks *l, px_lock_ref ref)
 {
 	px_lock *request = px_lock_at(&l->table, ref);
+	bool rows_are_idle = px_lock_is_free(&l->table, ref);
 
 	if (px_lock_keep_is_free(&l->table, ref))
 		px_lock_grant(&l->table, request, 0);
 	else
 	{
 		request->state = PX_LOCK_BUSY;
-		px_lock_keep_discourage(keep(l), &l->table, request);
+		px_lock_keep_discourage(keep(l), &l->table, request, l->now);
 		(void) recall_blockers(l, request);
+		for (px_lock_ref r = 0;
+			 rows_are_idle && (r = px_lock_keep_next_row(&l->table, request, r)) != 0;)
+			recall(l, px_lock_at(&l->table, r));
 	}
 	answer(l, request);
 }
@@ -551,7 +564,7 @@ add_remote(px_locks *l, px_node from, px_lock lock)
 	lock.node = from;
 	lock.slot = 0;
 	if (lock.state == PX_LOCK_WAITING && (!px_lock_is_kept(&lock) || px_lock_is_ahead(&lock)))
-		lock.flags |= px_lock_keep_advise(keep(l), &l->table, &lock);
+		lock.flags |= px_lock_keep_advise(keep(l), &l->table, &lock, l->now);
 	ref = px_lock_add(&l->table, &lock);
 	if (ref != 0)
 		decide(l, ref);
@@ -715,7 +728,8 @@ ask_to_keep(px_locks *l, const px_lock *row, px_lock_scope scope)
 					.table = row->table,
 					.node = l->self,
 					.modes = row->modes,
-					.scope = (uint8_t) scope};
+					.scope = (uint8_t) scope,
+					.flags = row->flags & PX_LOCK_KEYED};
 
 	if (!may_keep(l) || px_lock_keep_find(&l->table, &lock, PX_LOCK_GRANTED) != 0 ||
 		px_lock_keep_find(&l->table, &lock, PX_LOCK_WAITING) != 0)
@@ -755,7 +769,6 @@ find_cover(px_locks *l, const px_lock *lock)
 			   : px_lock_keep_find_of(t, PX_LOCK_AHEAD_OF(lock->owner), lock, PX_LOCK_GRANTED);
 }
 
-/* Keyed operations are left to the manager, because they conflict with the transactions of their own node. */
 static bool
 grant_privately(px_locks *l, px_lock_ref ref)
 {
@@ -763,8 +776,8 @@ grant_privately(px_locks *l, px_lock_ref ref)
 	px_lock *lock = px_lock_at(t, ref);
 	px_lock_ref kept;
 
-	if (t->n_kept == 0 || manages(l) || !is_confirmed(l) || (lock->flags & PX_LOCK_KEYED) != 0 ||
-		px_lock_awaits_intent(t, ref) || (kept = find_cover(l, lock)) == 0)
+	if (t->n_kept == 0 || manages(l) || !is_confirmed(l) || px_lock_awaits_intent(t, ref) ||
+		(kept = find_cover(l, lock)) == 0)
 		return false;
 	px_lock_grant(t, lock, px_lock_at(t, kept)->slot);
 	lock->flags |= PX_LOCK_PRIVATE;
@@ -1117,6 +1130,7 @@ px_locks_tick(px_locks *l, const px_lock_view *view)
 	l->timeout_us = view->timeout_us;
 	l->leader = view->leader;
 	l->draining = view->draining;
+	keep(l)->for_keyed = view->keeps_keyed;
 
 	/* Its report then covers the commits of nodes that have failed since. */
 	l->committed = px_max64(l->committed, view->chosen);
@@ -1157,7 +1171,7 @@ px_locks_request(px_locks *l, const px_lock *request)
 		return lock.id;
 	l->requests++;
 	if (manages(l))
-		(void) px_lock_keep_advise(keep(l), &l->table, &lock);
+		(void) px_lock_keep_advise(keep(l), &l->table, &lock, l->now);
 	tell_manager(l, PX_LOCK_MSG_LOCK, &lock);
 	decide(l, ref);
 	return lock.id;

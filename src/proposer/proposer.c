@@ -73,6 +73,7 @@
 #include "base/idle_node.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/version.h"
 #include "base/worker.h"
 #include "net/connection.h"
 #include "proposer/ask_decoding.h"
@@ -548,6 +549,7 @@ tick_row_locks(PaxosLife *life)
 						  .lag_us = (px_usec) paxos_lag_timeout_ms * 1000,
 						  .heartbeat_us = (px_usec) paxos_heartbeat_interval_ms * 1000,
 						  .draining = paxos_is_draining(),
+						  .keeps_keyed = paxos_version_in_use() >= PAXOS_VERSION_1_5,
 						  .config = &life->config};
 	if (life->ready)
 	{

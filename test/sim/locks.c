@@ -8,7 +8,8 @@
  * rows that it changes from its node, and commits through the real window (px_window.h).  Some escalate: they take an
  * implicit lock on the table, and list their rows.  Inquiries about those lists are answered late, and in any order.
  * In some runs most transactions use only modes that let nodes keep the table.  In some they have rows kept ahead, in any
- * order and whether they will lock them or not.
+ * order and whether they will lock them or not.  In some there are long spells with only keyed operations, which
+ * increment their rows at their slot.
  *
  * At no moment
  *	- is an increment lost, whatever the lock manager forgets;
@@ -45,6 +46,7 @@
 #define STEP_US 400
 #define HEARTBEAT_US 100000
 #define TIMEOUT_US 1000000
+#define SPELL_US (PX_KEEP_PAUSE_US * 3 / 2)
 #define CHAOS_STEPS 8000
 #define END_STEPS 100000
 
@@ -111,6 +113,8 @@ typedef enum Situation
 	SEEN_EXPIRY,
 	SEEN_AHEAD_USED,
 	SEEN_AHEAD_RECALLED,
+	SEEN_KEYED_PRIVATE,
+	SEEN_KEYED_RECALLED,
 	N_SITUATIONS
 } Situation;
 
@@ -129,7 +133,9 @@ static const char *const situations[N_SITUATIONS] = {"a request waits",
 													 "a kept table is recalled",
 													 "a kept lock expires",
 													 "a lock that is kept ahead is used",
-													 "a lock that is kept ahead is recalled"};
+													 "a lock that is kept ahead is recalled",
+													 "a keyed operation needs no message",
+													 "a table that is kept for those is recalled"};
 static uint64_t seen[N_SITUATIONS];
 
 static struct
@@ -143,6 +149,7 @@ static struct
 	bool ending;
 	bool draining;
 	bool ahead;     /* transactions have locks kept ahead */
+	bool spells;    /* of keyed operations */
 	unsigned habit; /* which modes the other transactions use */
 	int rarity;     /* one in so many transactions may use any mode */
 	px_node only;   /* the only node with clients, or 0 */
@@ -215,6 +222,9 @@ flush(px_node n)
 			continue;
 		if (action.message.kind == PX_LOCK_MSG_RECALL && px_lock_is_ahead(&action.message.lock))
 			seen[SEEN_AHEAD_RECALLED]++;
+		else if (action.message.kind == PX_LOCK_MSG_RECALL &&
+				 (action.message.lock.flags & PX_LOCK_KEYED) != 0)
+			seen[SEEN_KEYED_RECALLED]++;
 		else if (action.message.kind == PX_LOCK_MSG_RECALL)
 			seen[action.message.lock.scope == PX_LOCK_ROW ? SEEN_ROW_RECALLED
 														  : SEEN_TABLE_RECALLED]++;
@@ -297,6 +307,7 @@ tick(px_node n)
 	view.leader = node->leader;
 	view.ballot = node->ballot;
 	view.draining = world.draining;
+	view.keeps_keyed = true;
 	EACH_NODE(other)
 	{
 		config.members[config.n_members++] = (px_member){other, true};
@@ -466,7 +477,9 @@ request(px_node n, Client *c, uint64_t key, px_lock_scope scope, uint8_t modes)
 		px_lock_table *table = px_locks_table(world.nodes[n].locks);
 		const px_lock *added = px_lock_at(table, px_lock_next_of_owner(table, n, lock->owner, 0));
 
-		if ((added->flags & PX_LOCK_PRIVATE) != 0)
+		if ((added->flags & PX_LOCK_PRIVATE) != 0 && c->flags == PX_LOCK_KEYED)
+			seen[SEEN_KEYED_PRIVATE]++;
+		else if ((added->flags & PX_LOCK_PRIVATE) != 0)
 			seen[px_lock_keep_find(table, added, PX_LOCK_GRANTED) != 0 ? SEEN_PRIVATE
 																	   : SEEN_AHEAD_USED]++;
 	}
@@ -495,9 +508,10 @@ begin(px_node n, Client *c)
 	static const uint8_t usual[] = {PX_LOCK_KEY_SHARE, PX_LOCK_DRAWN, PX_LOCK_NO_KEY_UPDATE,
 									PX_LOCK_KEY_SHARE | PX_LOCK_NO_KEY_UPDATE};
 	bool unusual = one_in(world.rarity);
+	bool in_spell = world.spells && world.now % SPELL_US > SPELL_US / 6;
 	px_lock_scope scope = PX_LOCK_INTENT;
 
-	c->flags = one_in(5) ? PX_LOCK_KEYED : 0;
+	c->flags = one_in(5) || in_spell ? PX_LOCK_KEYED : 0;
 	c->modes =
 		unusual ? (uint8_t) (1 + below(PX_LOCK_ALL_MODES)) : usual[world.habit % sizeof(usual)];
 	if (c->flags == 0 && one_in(unusual ? 5 : 20))
@@ -547,10 +561,13 @@ exclude(const px_lock *a, const px_lock *b)
 		   (keyed == 1 || (keyed == 0 && a->node != b->node));
 }
 
+/* A keyed operation uses its row only at its slot. */
 static void
 check_grant(const Client *c, const px_lock *lock)
 {
-	for (int mode = 0; lock->scope == PX_LOCK_ROW && mode < MODES && !world.forgotten; mode++)
+	bool is_used = lock->scope == PX_LOCK_ROW && c->flags != PX_LOCK_KEYED;
+
+	for (int mode = 0; is_used && mode < MODES && !world.forgotten; mode++)
 	{
 		if (modes_conflict((uint8_t) (1 << mode), lock->modes) &&
 			world.nodes[lock->node].applied < world.committed_under[lock->key - 1][mode])
@@ -664,6 +681,19 @@ await(px_node n, Client *c)
 	}
 }
 
+/* A keyed operation reads at its slot, so it cannot lose.  It can make a transaction lose. */
+static void
+read_at_slot(Client *c)
+{
+	for (const px_lock *lock = c->held; lock < c->held + c->n_held; lock++)
+	{
+		if (lock->scope != PX_LOCK_ROW || (lock->modes & WRITES) == 0)
+			continue;
+		c->increments[lock->key - 1] = true;
+		c->read[lock->key - 1] = counters[world.last][lock->key - 1];
+	}
+}
+
 /* Each row is judged from the slot at which it was read, which the learner enforces on a server. */
 static void
 commit(px_node n, Client *c)
@@ -671,10 +701,12 @@ commit(px_node n, Client *c)
 	uint64_t keys[ROWS];
 	size_t n_keys = 0;
 	px_slot slot = world.last + 1;
-	px_slot base = world.nodes[n].applied;
+	px_slot base = c->flags == PX_LOCK_KEYED ? world.last : world.nodes[n].applied;
 	px_certificate verdict;
 	uint64_t met;
 
+	if (c->flags == PX_LOCK_KEYED)
+		read_at_slot(c);
 	for (int row = 0; row < ROWS; row++)
 	{
 		if (!c->increments[row])
@@ -852,6 +884,7 @@ run(uint64_t seed)
 	world.habit = (unsigned) below(4);
 	world.rarity = one_in(2) ? 1 : 16;
 	world.ahead = seed % 3 == 0;
+	world.spells = seed % 4 == 1;
 	world.last = 1;
 	calm = 50 + below(one_in(2) ? 1000 : 5000);
 	window = px_window_init(window, px_window_bytes(WINDOW_KEYS), PX_WINDOW_SLOTS, WINDOW_KEYS);

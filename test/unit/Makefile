@@ -11,7 +11,7 @@ UNIT_CFLAGS = -std=c11 -D_POSIX_C_SOURCE=200809L -Wall -Wextra -Werror -Wshadow 
 SAN = -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer
 
 TESTS = t_quorum t_value t_acceptor t_recovery t_stream t_gather t_rotation t_election t_origin t_memory t_window t_history t_table t_part t_keeper t_read \
-	t_read_lease t_journal t_ahead t_early t_lock_table t_deadlock t_failure t_sequence t_limits t_config t_cluster t_transcript
+	t_read_lease t_journal t_ahead t_early t_lock_keep t_lock_table t_deadlock t_failure t_sequence t_limits t_config t_cluster t_transcript
 CORE_SRC = $(wildcard $(CORE)/px_*.c)
 HDR = unit.h cluster.h solo.h px_invariants.h ../lib/any_message.h $(wildcard $(CORE)/*.h)
 COMMON = unit cluster solo px_invariants
