@@ -6,13 +6,29 @@ use warnings;
 use Exporter 'import';
 use PaxosCluster;
 
-our @EXPORT_OK = qw(quantile synchronous_postgres);
+our @EXPORT_OK = qw(quantile rate_of start_pgbench synchronous_postgres);
 
 sub quantile
 {
 	my ($q, @values) = @_;
 	@values = sort { $a <=> $b } @values;
 	return $values[ int($q * $#values + 0.5) ];
+}
+
+# Returns its output, for rate_of(), which waits for its end.
+sub start_pgbench
+{
+	my ($node, @arguments) = @_;
+	open my $output, '-|', "$PaxosCluster::BINDIR/pgbench", '-n', @arguments, $node->conninfo or die "pgbench: $!\n";
+	return $output;
+}
+
+sub rate_of
+{
+	my ($output) = @_;
+	my $said = join '', <$output>;
+	close $output or die "pgbench has failed:\n$said\n";
+	return $said =~ /^tps = ([\d.]+)/m ? $1 : 0;
 }
 
 # PostgreSQL without the extension, whose commits wait for any one of so many standbys.  Returns the

@@ -1,7 +1,7 @@
 # What bench/cold measures; see there.
 use strict;
 use warnings;
-use Bench qw(quantile synchronous_postgres);
+use Bench qw(quantile rate_of start_pgbench synchronous_postgres);
 use List::Util qw(max min shuffle sum0);
 use PaxosCluster;
 use PaxosColdDisk;
@@ -72,23 +72,6 @@ sub cluster
 
 # ---- measuring -----------------------------------------------------------------------------
 
-sub start_clients
-{
-	my ($node, $clients, $script) = @_;
-	open my $output, '-|', "$PaxosCluster::BINDIR/pgbench", qw(-n --max-tries=0), '-T', $SECONDS, '-c', $clients, '-f',
-	  "$WORK/$script.sql", $node->conninfo
-	  or die "pgbench: $!\n";
-	return $output;
-}
-
-sub rate_of
-{
-	my ($output) = @_;
-	my $said = join '', <$output>;
-	close $output or die "pgbench has failed:\n$said\n";
-	return $said =~ /^tps = ([\d.]+)/m ? $1 : 0;
-}
-
 # Returns the transactions per second, and the rate of a client on the slowest node relative to one on the fastest.
 sub turn
 {
@@ -97,7 +80,7 @@ sub turn
 	my @nodes = $system->{at}->($run->{where});
 	my @clients = map { int(($CLIENTS + $_) / @nodes) } 0 .. $#nodes;
 	$_->{disk}->slow($READ_MS, @{ $_->{files}{$cold} }) for @{ $system->{disks} };
-	my @running = map { start_clients($nodes[$_], $clients[$_], $script) } 0 .. $#nodes;
+	my @running = map { start_pgbench($nodes[$_], qw(--max-tries=0 -T), $SECONDS, '-c', $clients[$_], '-f', "$WORK/$script.sql") } 0 .. $#nodes;
 	my @rates = map { rate_of($_) } @running;
 	my @each = map { $rates[$_] / $clients[$_] } 0 .. $#nodes;
 	$_->{disk}->slow(0) for @{ $system->{disks} };
