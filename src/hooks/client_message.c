@@ -102,7 +102,7 @@ await_message(void)
 
 /* False if the work has failed, and the client has been told why. */
 static bool
-before_request(int type)
+before_request(int type, bool is_awaited)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	volatile bool done = true;
@@ -115,7 +115,8 @@ before_request(int type)
 	{
 		if (paxos_connection_lock_is_due())
 			paxos_connection_lock_take();
-		paxos_transparent_before_request(type == 'Q');
+		if (is_awaited)
+			paxos_transparent_before_request(type == 'Q');
 	}
 	PG_CATCH();
 	{
@@ -176,18 +177,19 @@ become_idle(void)
 }
 
 static void
-await_request(void)
+await_request(bool is_awaited)
 {
 	paxos_connection_lock_release_unwanted();
-	while (paxos_connection_lock_is_due() || paxos_transparent_awaits_requests())
+	while (paxos_connection_lock_is_due() || is_awaited)
 	{
 		int type = await_message();
 
 		/* If the client goes, or has gone, PostgreSQL will see that. */
-		if (type == EOF || type == 'X' || before_request(type))
+		if (type == EOF || type == 'X' || before_request(type, is_awaited))
 			return;
 		skip_request();
 		become_idle();
+		is_awaited = paxos_transparent_awaits_requests();
 	}
 }
 
@@ -209,12 +211,12 @@ put_message(char type, const char *s, size_t n)
 }
 
 static void
-work_between_requests(void)
+work_between_requests(bool is_awaited)
 {
 	between_requests = true;
 	PG_TRY();
 	{
-		await_request();
+		await_request(is_awaited);
 	}
 	PG_FINALLY();
 	{
@@ -228,14 +230,15 @@ static int
 flush(void)
 {
 	int result = to_client->flush();
-	bool ready = says_ready;
+	bool is_awaited;
 
+	if (!says_ready)
+		return result;
 	says_ready = false;
-	if (ready)
-		paxos_drain_after_request();
-	if (ready && !between_requests &&
-		(paxos_connection_lock_is_used() || paxos_transparent_awaits_requests()))
-		work_between_requests();
+	paxos_drain_after_request();
+	is_awaited = paxos_transparent_awaits_requests();
+	if (!between_requests && (is_awaited || paxos_connection_lock_is_used()))
+		work_between_requests(is_awaited);
 	return result;
 }
 

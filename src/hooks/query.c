@@ -30,6 +30,7 @@
 #include "hooks/row_digest.h"
 #include "base/require.h"
 #include "session/missed_ddl.h"
+#include "reads/transparent_read.h"
 #include "row_locks/access_method.h"
 #include "row_locks/locking_clause.h"
 #include "row_locks/queue.h"
@@ -138,12 +139,14 @@ spare_backstops(QueryDesc *query)
 	}
 }
 
+/* A linearizable read notes it when it waits. */
 static void
 note_use(const PlannedStmt *stmt)
 {
 	ListCell *lc;
 
-	if (paxos_applying || paxos_use_is_noted() || !paxos_extension_here())
+	if (paxos_reads_are_transparent() || paxos_applying || paxos_use_is_noted() ||
+		!paxos_extension_here())
 		return;
 	foreach (lc, stmt->rtable)
 	{

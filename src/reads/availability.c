@@ -43,16 +43,13 @@ paxos_serves_client(void)
 		   paxos_in_cluster_database() && !paxos_client_is_node();
 }
 
-static bool
-is_member_with_tables(void)
-{
-	return !paxos_witness && paxos_membership_here() == PAXOS_MEMBER;
-}
-
+/* Without the lock, because every request asks. */
 bool
 paxos_looks_available(void)
 {
-	return is_member_with_tables() && !paxos_ddl_may_be_missing();
+	return !paxos_witness && *(volatile Oid *) &paxos_shared->database_oid == MyDatabaseId &&
+		   *(volatile PaxosMembership *) &paxos_shared->membership == PAXOS_MEMBER &&
+		   !paxos_ddl_may_be_missing();
 }
 
 /* A node that has not been up to date since the server started counts from that start. */
@@ -89,7 +86,7 @@ paxos_try_catch_up(void)
 	{
 		PAXOS_SLEEP(START_POLL_MS, "PaxosStart");
 	}
-	if (!is_member_with_tables() || paxos_now_us() >= deadline)
+	if (paxos_witness || paxos_membership_here() != PAXOS_MEMBER || paxos_now_us() >= deadline)
 		return false;
 	paxos_use_note();
 	if (!paxos_up_to_date_in_time(deadline))

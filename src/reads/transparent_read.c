@@ -260,7 +260,8 @@ wait_before_request(void)
 void
 paxos_transparent_before_request(bool simple_query)
 {
-	if (!paxos_transparent_awaits_requests())
+	/* The node can have left its cluster while the session was idle. */
+	if (!paxos_session_uses_cluster())
 		return;
 	simple_request = simple_query;
 	if (transaction_snapshot_is_next())

@@ -261,13 +261,14 @@ paxos_order_before_prepare(void)
 void
 paxos_order_after_locks(void)
 {
-	PaxosCommand command = {.kind = PAXOS_COMMAND_SERVER,
-							.u.server = {.step = PAXOS_SERVER_RELEASE, .number = epoch}};
+	PaxosCommand command;
 	char *bytes;
 	Size len;
 
 	if (epoch == 0)
 		return;
+	command = (PaxosCommand){.kind = PAXOS_COMMAND_SERVER,
+							 .u.server = {.step = PAXOS_SERVER_RELEASE, .number = epoch}};
 	epoch = 0;
 	bytes = paxos_command_encode(&command, &len);
 	(void) paxos_submit_and_leave(bytes, len, true);

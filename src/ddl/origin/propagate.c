@@ -62,12 +62,23 @@ election_timeout_us(void)
 }
 
 static bool
+is_recent(px_usec at)
+{
+	return at != 0 && paxos_now_us() <= at + election_timeout_us() / 2;
+}
+
+/* Every request asks, so the locks are taken only when the last answer has become too old. */
+static bool
 is_stale(void)
 {
-	px_acceptor acceptor = paxos_acceptor_look();
-	px_usec fresh_at = paxos_fresh_at(&acceptor);
+	static px_usec fresh_at = 0;
+	px_acceptor acceptor;
 
-	return fresh_at == 0 || paxos_now_us() > fresh_at + election_timeout_us() / 2;
+	if (is_recent(fresh_at))
+		return false;
+	acceptor = paxos_acceptor_look();
+	fresh_at = paxos_fresh_at(&acceptor);
+	return !is_recent(fresh_at);
 }
 
 /* Is a member at work, as the leader sees it, that this node cannot reach?  Only a hint, so it takes no lock. */
@@ -85,14 +96,14 @@ lacks_contact(void)
 	return false;
 }
 
+/* Without the lock: an announcement that comes after the request belongs to concurrent DDL. */
 bool
 paxos_ddl_is_announced(void)
 {
-	bool announced;
+	bool announced = *(volatile px_slot *) &paxos_shared->ddl_progress.announced >
+					 *(volatile px_slot *) &paxos_shared->applied;
 
-	LWLockAcquire(paxos_learner_lock, LW_SHARED);
-	announced = paxos_shared->ddl_progress.announced > paxos_shared->applied;
-	LWLockRelease(paxos_learner_lock);
+	pg_read_barrier(); /* the catalogs are at least as new as that */
 	return announced;
 }
 
