@@ -9,8 +9,7 @@
 
 /*
  * Take m, as the core decides, and answer when that is durable.  It may commit the transaction.
- * may_vote: see acceptor/caller.h, which has checked who sends it.  may_journal: it has come through a
- * procedure that version 1.0 lacks, so this node cannot go back to that version, which reads no journal.
+ * may_vote: see acceptor/caller.h, which has checked who sends it.  may_journal: false stores it in the log table.
  */
 extern void paxos_accept(px_accept *m, bool may_vote, bool may_journal, px_accepted *reply);
 

@@ -24,6 +24,7 @@
 #include "acceptor/node.h"
 #include "base/clusters.h"
 #include "base/error.h"
+#include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/sql_function.h"
@@ -201,7 +202,10 @@ paxos_check_sender(const pg_uuid_t *cluster, int32 version, int32 sender, bool *
 			paxos_shared->database_oid == MyDatabaseId;
 	LWLockRelease(paxos_acceptor_lock);
 	if (!known)
+	{
+		paxos_require_script();
 		(void) paxos_node_load();
+	}
 
 	if (paxos_shared->hold_off)
 		ereport(FATAL, (errcode(ERRCODE_OBJECT_IN_USE),

@@ -2,9 +2,7 @@
  * failure_record.c
  *	  This node's durable records of commands that cannot be applied (protocol.md § 6.3).
  *
- * A cluster that is stuck must come free when its libraries are upgraded, whatever the version of
- * the extension's script.  So the records have no table of their own.  They are rows of
- * paxos.verification, which every script has, and which holds the outcomes that a node keeps for
+ * The records are rows of paxos.verification, which holds the outcomes that a node keeps for
  * other members to ask about.  A negative table_id tells them from verifications:
  *
  *	slot		of the command

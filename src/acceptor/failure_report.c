@@ -3,8 +3,7 @@
  *	  What this node tells other members about a command that they cannot apply (protocol.md
  *	  § 6.3).  The other end is learner/failure_ask.c.
  *
- * The question must work with the script of every version, so it has no SQL function of its own.
- * It is a call of paxos.verified() with a negative table_id, which builds before 1.2 reject:
+ * The question is a call of paxos.verified() with a negative table_id:
  *
  *	table_id	-1 - (the index of the command in the slot + 2^32 * SQLSTATE of an order, or 0)
  *

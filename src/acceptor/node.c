@@ -50,6 +50,7 @@
 #include "acceptor/node_row.h"
 #include "base/alarm.h"
 #include "base/error.h"
+#include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/sql_function.h"
@@ -123,6 +124,10 @@ paxos_node_load(void)
 	bool changed;
 	bool from_base_backup;
 	bool loaded_now = false;
+
+	if (paxos_script_is_outdated())
+		return paxos_shared->membership == PAXOS_NO_DATABASE ? PAXOS_NO_DATABASE
+															 : PAXOS_NO_EXTENSION;
 
 	memset(&row, 0, sizeof(row));
 	memset(&acceptor, 0, sizeof(acceptor));

@@ -296,7 +296,7 @@ paxos_sql_prepare(PG_FUNCTION_ARGS)
  *		chosen, sent_at, lease_us, lease_readable, truncatable,
  *		read_incarnation, read_seq, read_index, ...)
  *
- * What paxos.accept_slots() is to members whose script has that (acceptor/accept.c).
+ * A member of 1.4 calls this until it has prepared paxos.accept_slots() (acceptor/accept.c).
  */
 Datum
 paxos_sql_accept(PG_FUNCTION_ARGS)
@@ -397,7 +397,7 @@ paxos_sql_hand_over(PG_FUNCTION_ARGS)
  * SELECT paxos.forward(cluster, version, sender, incarnation, resend, batches,
  *		read_seq): does this node lead?
  *
- * What paxos.forward_batches() is to members whose script has that (acceptor/forward.c).
+ * A member of 1.4 calls this until it has prepared paxos.forward_batches() (acceptor/forward.c).
  */
 Datum
 paxos_sql_forward(PG_FUNCTION_ARGS)

@@ -28,6 +28,7 @@
 #include "base/clusters.h"
 #include "base/error.h"
 #include "base/node_connections.h"
+#include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/sleep.h"
@@ -82,6 +83,7 @@ paxos_require_right_place(void)
 					get_database_name(MyDatabaseId)),
 			 errhint("Name that database in the connection string, or change paxos.database and "
 					 "restart the server.")));
+	paxos_require_script();
 }
 
 void

@@ -698,6 +698,7 @@ paxos_log_entries(PG_FUNCTION_ARGS)
 	Oid reader = GetUserId();
 
 	paxos_require_database();
+	paxos_require_script(); /* before 1.2 this function is SECURITY DEFINER */
 	InitMaterializedSRF(fcinfo, 0);
 
 	acceptor = paxos_acceptor_look();

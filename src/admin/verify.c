@@ -12,9 +12,6 @@
  * so that a node whose table differs raises the alarm "divergence" by itself
  * (acceptor/divergence.c), and keeps it in the table paxos.verification.
  *
- * While a member has the script of 1.1 or 1.0 there is one command, at whose slot each learner
- * reads the table and applies nothing else.  The session then asks for the results.
- *
  * The digest is a sum over rows, so that their order does not matter, which is
  * different on every node; the primary key sees to it that no two are equal.  A
  * row is folded column by column as text under the learner's fixed settings, so
@@ -32,17 +29,12 @@
 
 #include <inttypes.h>
 
-#include "access/heapam.h"
-#include "access/table.h"
-#include "access/tableam.h"
 #include "access/xact.h"
 #include "catalog/pg_class.h"
 #include "funcapi.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
-#include "utils/rel.h"
-#include "utils/snapmgr.h"
 
 #include "acceptor/caller.h"
 #include "acceptor/configuration.h"
@@ -50,9 +42,7 @@
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
-#include "base/sleep.h"
 #include "base/sql_function.h"
-#include "base/version.h"
 #include "command/command.h"
 #include "command/result.h"
 #include "indexes/member_calls.h"
@@ -67,74 +57,17 @@
 PG_FUNCTION_INFO_V1(paxos_verify);
 PG_FUNCTION_INFO_V1(paxos_sql_verified);
 
-#define LOOK_MS 50L
-
-/* ---- asking ---- */
-
-/*
- * paxos.verified(cluster, version, sender, slot, table_id): what came of it on
- * this node; no row if it has not applied the slot.
- */
+/* paxos.verified(cluster, version, sender, slot, table_id): see acceptor/failure_report.c. */
 Datum
 paxos_sql_verified(PG_FUNCTION_ARGS)
 {
-	ReturnSetInfo *rsinfo = (ReturnSetInfo *) fcinfo->resultinfo;
-	px_slot slot;
-	uint64 table_id;
-	Oid relid;
-	Relation rel;
-	TableScanDesc scan;
-	HeapTuple tuple;
-	bool found = false;
-
-	if (paxos_is_failure_question(fcinfo))
-		return paxos_answer_failure_question(fcinfo);
-
-	(void) paxos_peer_check(fcinfo, NULL);
-	slot = paxos_arg_u64(fcinfo, 3, "slot");
-	table_id = paxos_arg_u64(fcinfo, 4, "table_id");
-	InitMaterializedSRF(fcinfo, 0);
-
-	/*
-	 * Watermark first, snapshot second.  Before it has applied the slot, a row of
-	 * that number would be another cluster's, of which this node was a member once.
-	 */
-	if (paxos_applied_here() < slot)
-		return (Datum) 0;
-
-	/* A hundred rows; and those who ask have no rights on the table. */
-	relid = paxos_internal_relid("verification");
-	if (!OidIsValid(relid))
-		return (Datum) 0;
-	rel = table_open(relid, AccessShareLock);
-	PushActiveSnapshot(GetLatestSnapshot());
-	scan = table_beginscan(rel, GetActiveSnapshot(), 0, NULL);
-	while (HeapTupleIsValid(tuple = heap_getnext(scan, ForwardScanDirection)))
+	if (!paxos_is_failure_question(fcinfo))
 	{
-		Datum values[5];
-		bool nulls[5];
-
-		heap_deform_tuple(tuple, RelationGetDescr(rel), values, nulls);
-		if ((px_slot) DatumGetInt64(values[0]) != slot ||
-			(uint64) DatumGetInt64(values[1]) != table_id)
-			continue;
-		tuplestore_putvalues(rsinfo->setResult, rsinfo->setDesc, values + 2, nulls + 2);
-		found = true;
+		(void) paxos_peer_check(fcinfo, NULL);
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("table_id must be negative")));
 	}
-	table_endscan(scan);
-	PopActiveSnapshot();
-	table_close(rel, AccessShareLock);
-	if (!found)
-	{
-		Datum values[3] = {0};
-		bool nulls[3] = {true, true, false};
-
-		values[2] = CStringGetTextDatum(paxos_witness
-											? "it is a witness and has no tables"
-											: "it loaded a snapshot instead of applying the slot");
-		tuplestore_putvalues(rsinfo->setResult, rsinfo->setDesc, values, nulls);
-	}
-	return (Datum) 0;
+	return paxos_answer_failure_question(fcinfo);
 }
 
 typedef struct Report
@@ -144,63 +77,6 @@ typedef struct Report
 	char *note;      /* why not */
 	bool unreadable; /* because the table is damaged */
 } Report;
-
-static Report
-ask_member(const PaxosMember *m, px_slot slot, int64 table_id, px_usec deadline)
-{
-	Report report = {0};
-	const char *params[5];
-	char *error = NULL;
-	PaxosConn *conn;
-
-	params[0] = paxos_uuid_text(&paxos_shared->cluster_id);
-	params[1] = psprintf("%d", paxos_version_with(m->node));
-	params[2] = psprintf("%u", paxos_shared->node_id);
-	params[3] = psprintf(UINT64_FORMAT, slot);
-	params[4] = psprintf(INT64_FORMAT, table_id);
-
-	conn = paxos_conn_open(m->conninfo, paxos_connect_timeout_ms, false, &error);
-	if (conn == NULL)
-	{
-		report.note = error != NULL ? error : pstrdup("could not connect");
-		return report;
-	}
-	for (;;)
-	{
-		PGresult *res =
-			paxos_conn_query(conn,
-							 "SELECT * FROM paxos.verified($1::uuid, $2::int, $3::int, $4::bigint, "
-							 "$5::bigint)",
-							 5, params, Max(paxos_connect_timeout_ms, 1000), &error);
-
-		if (res == NULL)
-		{
-			report.note = error != NULL ? error : pstrdup("no answer");
-			break;
-		}
-		if (PQntuples(res) > 0)
-		{
-			if (PQgetisnull(res, 0, 1))
-				report.note = pstrdup(PQgetvalue(res, 0, 2));
-			else
-			{
-				report.rows = pstrdup(PQgetvalue(res, 0, 0));
-				report.digest = pstrdup(PQgetvalue(res, 0, 1));
-			}
-			PQclear(res);
-			break;
-		}
-		PQclear(res);
-		if (paxos_now_us() >= deadline)
-		{
-			report.note = psprintf("it has not applied slot " UINT64_FORMAT " yet", slot);
-			break;
-		}
-		PAXOS_SLEEP(LOOK_MS, "PaxosVerify");
-	}
-	paxos_conn_close(conn);
-	return report;
-}
 
 static px_slot
 submit(const PaxosVerifyOp *op)
@@ -214,20 +90,6 @@ submit(const PaxosVerifyOp *op)
 	paxos_command_decided = decided;
 	if (result.failed && ERRCODE_TO_CATEGORY(result.sqlstate) != ERRCODE_INTERNAL_ERROR)
 		paxos_result_raise(&result);
-	return slot;
-}
-
-static px_slot
-read_at_slot(List *members, int64 table_id, Report *reports)
-{
-	px_slot slot = submit(&(PaxosVerifyOp){.table_id = table_id});
-	px_usec deadline = paxos_statement_timeout_ms == 0
-						   ? PG_INT64_MAX
-						   : paxos_now_us() + (px_usec) paxos_statement_timeout_ms * 1000;
-	ListCell *lc;
-
-	foreach (lc, members)
-		reports[foreach_current_index(lc)] = ask_member(lfirst(lc), slot, table_id, deadline);
 	return slot;
 }
 
@@ -293,15 +155,14 @@ submit_reports(List *members, int64 table_id, px_slot slot, const Report *report
 		(void) submit(&op);
 }
 
-/* Returns false, and has sent no command, if the script of a member has no readers yet. */
-static bool
-read_beside_log(List *members, int64 table_id, Report *reports, px_slot *slot)
+/* Returns the slot at which the members have read the table. */
+static px_slot
+read_on_members(List *members, int64 table_id, Report *reports)
 {
 	PaxosVerifyOp op = {.table_id = table_id, .step = PAXOS_VERIFY_SNAPSHOT};
 	List *calls = paxos_calls_new(members, "verify");
-	PaxosMemberCall *call;
 	const char *params[3];
-	bool possible = true;
+	px_slot slot;
 	ListCell *lc;
 
 	op.key = paxos_calls_key();
@@ -313,27 +174,23 @@ read_beside_log(List *members, int64 table_id, Report *reports, px_slot *slot)
 
 	foreach (lc, calls)
 		paxos_call_send(lfirst(lc), "SELECT paxos.verify_prepare($1, $2, $3, $4)", 1, params);
-	while ((call = paxos_calls_next(calls)) != NULL)
-		possible = possible && call->sqlstate != ERRCODE_UNDEFINED_FUNCTION;
-	if (possible)
+	while (paxos_calls_next(calls) != NULL)
+		;
+	foreach (lc, calls)
 	{
-		foreach (lc, calls)
-		{
-			if (((PaxosMemberCall *) lfirst(lc))->message == NULL)
-				paxos_call_send(lfirst(lc),
-								"SELECT * FROM paxos.verify_read($1, $2, $3, $4, $5, $6)", 3,
-								params);
-		}
-		*slot = submit(&op);
-		paxos_cancel_resume();
-		while (paxos_calls_next(calls) != NULL)
-			;
-		foreach (lc, calls)
-			reports[foreach_current_index(lc)] = report_of_reader(lfirst(lc), *slot);
-		submit_reports(members, table_id, *slot, reports);
+		if (((PaxosMemberCall *) lfirst(lc))->message == NULL)
+			paxos_call_send(lfirst(lc), "SELECT * FROM paxos.verify_read($1, $2, $3, $4, $5, $6)",
+							3, params);
 	}
+	slot = submit(&op);
+	paxos_cancel_resume();
+	while (paxos_calls_next(calls) != NULL)
+		;
+	foreach (lc, calls)
+		reports[foreach_current_index(lc)] = report_of_reader(lfirst(lc), slot);
+	submit_reports(members, table_id, slot, reports);
 	paxos_calls_close(calls);
-	return possible;
+	return slot;
 }
 
 /*
@@ -346,7 +203,7 @@ paxos_verify(PG_FUNCTION_ARGS)
 	ReturnSetInfo *rsinfo = (ReturnSetInfo *) fcinfo->resultinfo;
 	Oid relid;
 	int64 table_id;
-	px_slot slot = 0;
+	px_slot slot;
 	List *members;
 	Report *reports;
 	int n;
@@ -380,8 +237,7 @@ paxos_verify(PG_FUNCTION_ARGS)
 	members = paxos_node_members();
 	n = list_length(members);
 	reports = palloc0(sizeof(Report) * Max(n, 1));
-	if (!read_beside_log(members, table_id, reports, &slot))
-		slot = read_at_slot(members, table_id, reports);
+	slot = read_on_members(members, table_id, reports);
 	for (int i = 0; i < n; i++)
 		reported += reports[i].digest != NULL;
 

@@ -96,10 +96,10 @@ static const struct
 		{"time zones changed",
 		 "Run CALL paxos_rebuild_text() on this node: it rebuilds the indexes.  Update the rows of a table whose columns, constraints or partitions are named."},
 	[PAXOS_ALARM_EXTENSION_TABLES] =
-		{"extension tables differ",
+		{"extension tables local",
 		 "Call paxos_replicate_database() on the node whose rows all nodes are to have."},
 	[PAXOS_ALARM_NOT_NULL] =
-		{"constraints differ",
+		{"constraints unchecked",
 		 "Call paxos_replicate_not_null() on the node whose constraint names all nodes are to have.  If a column is NOT NULL on some nodes only, run SET NOT NULL or DROP NOT NULL for it first."},
 	[PAXOS_ALARM_DEFINITION] =
 		{"definition not portable",

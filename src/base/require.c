@@ -7,11 +7,18 @@
  */
 #include "postgres.h"
 
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/table.h"
 #include "access/xact.h"
 #include "access/xlog.h"
+#include "catalog/pg_extension.h"
 #include "commands/dbcommands.h"
 #include "miscadmin.h"
 #include "postmaster/bgworker.h"
+#include "utils/builtins.h"
+#include "utils/fmgroids.h"
+#include "utils/rel.h"
 
 #include "base/alarm.h"
 #include "base/clusters.h"
@@ -26,9 +33,72 @@
 void (*paxos_no_member_hook)(void) = NULL;
 bool paxos_is_user_session = false;
 
+/* The library works with its own script and that of the previous release (learner/upgrade.c). */
+static const char *const outdated_versions[] = {"1.0", "1.1", "1.2", "1.3"};
+
+/* The installed version if it is one of those, or NULL. */
+static const char *
+outdated_version(void)
+{
+	const char *found = NULL;
+	Relation catalog;
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple row;
+
+	if (!IsTransactionState() || paxos_in_own_script())
+		return NULL;
+	catalog = table_open(ExtensionRelationId, AccessShareLock);
+	ScanKeyInit(&key, Anum_pg_extension_extname, BTEqualStrategyNumber, F_NAMEEQ,
+				CStringGetDatum(PAXOS_EXTENSION));
+	scan = systable_beginscan(catalog, ExtensionNameIndexId, true, NULL, 1, &key);
+	row = systable_getnext(scan);
+	if (HeapTupleIsValid(row))
+	{
+		bool isnull;
+		char *version = TextDatumGetCString(
+			heap_getattr(row, Anum_pg_extension_extversion, RelationGetDescr(catalog), &isnull));
+
+		for (size_t i = 0; i < lengthof(outdated_versions); i++)
+		{
+			if (strcmp(version, outdated_versions[i]) == 0)
+				found = outdated_versions[i];
+		}
+		pfree(version);
+	}
+	systable_endscan(scan);
+	table_close(catalog, AccessShareLock);
+	return found;
+}
+
+bool
+paxos_script_is_outdated(void)
+{
+	return outdated_version() != NULL;
+}
+
+void
+paxos_require_script(void)
+{
+	const char *version = outdated_version();
+
+	if (version != NULL)
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("version %s of extension \"%s\" is too old for its library", version,
+					PAXOS_EXTENSION),
+			 errdetail(
+				 "A node updates it when it starts.  If that fails, the server log says why."),
+			 errhint(
+				 "Try again in a moment, or run ALTER EXTENSION paxos_ext UPDATE in this database.")));
+}
+
 static void
 refuse_before_start(void)
 {
+	if (!RecoveryInProgress())
+		paxos_require_script();
 	ereport(
 		ERROR,
 		(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -120,6 +190,8 @@ paxos_require_member(void)
 
 	paxos_require_preload();
 	membership = paxos_await_membership();
+	if (membership == PAXOS_NO_EXTENSION)
+		paxos_require_script();
 	if (membership != PAXOS_MEMBER && paxos_no_member_hook != NULL)
 		paxos_no_member_hook();
 	switch (membership)

@@ -12,6 +12,12 @@
  */
 extern void paxos_require_started(void);
 
+/* Is the extension's script too old for this library?  False outside a transaction, and while its scripts run. */
+extern bool paxos_script_is_outdated(void);
+
+/* Error 55000 in that case. */
+extern void paxos_require_script(void);
+
 /* Is this the database of a member?  Waits as the former does. */
 extern bool paxos_member_here(void);
 

@@ -45,8 +45,6 @@ static const char *const names[] = {
 	"claim_any_invitation",
 	"close_invitation",
 	"compare_digests",
-	"compare_extension_tables",
-	"compare_not_null",
 	"configure",
 	"create_cluster",
 	"create_extension",

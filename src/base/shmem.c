@@ -34,6 +34,7 @@
 #include "base/clusters.h"
 #include "base/compat.h"
 #include "base/error.h"
+#include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/sleep.h"
@@ -266,6 +267,10 @@ paxos_await_membership(void)
 		PaxosMembership membership = paxos_membership_here();
 
 		if (membership != PAXOS_NO_DATABASE || RecoveryInProgress() || !paxos_in_named_database())
+			return membership;
+
+		/* The caller can hold locks that the update needs. */
+		if (begun == 0 && paxos_script_is_outdated())
 			return membership;
 		if (begun == 0)
 			begun = paxos_now_us();

@@ -562,9 +562,9 @@ paxos_command_encode(const PaxosCommand *command, Size *len)
 	StringInfoData buf;
 	int version = paxos_version_in_use();
 	bool has_lease = command->lease != 0;
-	bool has_as_of = command->as_of != 0 && version >= PAXOS_VERSION_1_4;
+	bool has_as_of = command->as_of != 0;
 	bool is_fragment = command->kind == PAXOS_COMMAND_PART && command->u.part.fragment != NULL;
-	uint64 after = version >= PAXOS_VERSION_1_4 ? stamp_for(command) : 0;
+	uint64 after = stamp_for(command);
 
 	initStringInfo(&buf);
 	paxos_put_uint(&buf, version, 1);

@@ -49,13 +49,12 @@
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/log_rate.h"
+#include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/worker.h"
 #include "convert/access_method.h"
 #include "ddl/deparse/suspect.h"
-#include "ddl/origin/not_null_compare.h"
-#include "extensions/compare.h"
 #include "indexes/pending_apply.h"
 #include "learner/catchup.h"
 #include "learner/failure.h"
@@ -63,6 +62,7 @@
 #include "learner/slots.h"
 #include "learner/state.h"
 #include "learner/temporary.h"
+#include "learner/upgrade.h"
 #include "learner/witness_roles.h"
 #include "parallel_apply/leader.h"
 #include "prepared/apply.h"
@@ -93,7 +93,9 @@ log_error(const char *what)
 {
 	ErrorData *edata = paxos_learner_take_error();
 
-	ereport(LOG, (errmsg("paxos learner: %s: %s", what, edata->message)));
+	ereport(LOG, (errmsg("paxos learner: %s: %s", what, edata->message),
+				  edata->detail != NULL ? errdetail_internal("%s", edata->detail) : 0,
+				  edata->hint != NULL ? errhint("%s", edata->hint) : 0));
 	FreeErrorData(edata);
 }
 
@@ -185,6 +187,7 @@ look_around(void)
 		PaxosMembership now;
 		pg_uuid_t cluster_id;
 
+		paxos_upgrade_script();
 		StartTransactionCommand();
 		PushActiveSnapshot(GetTransactionSnapshot());
 		paxos_mark_load();
@@ -620,11 +623,11 @@ static void
 look_at_definitions(void)
 {
 	static bool again = true;
-	static bool compares = true;
+	static bool has_steps = true;
 	static TimestampTz last = 0;
 	TimestampTz now = GetCurrentTimestamp();
 
-	if (paxos_learner.turn_given || !(again || compares) ||
+	if (paxos_learner.turn_given || !(again || has_steps) ||
 		!TimestampDifferenceExceeds(last, now, QUIET_LOOK_MS))
 		return;
 	last = now;
@@ -638,10 +641,9 @@ look_at_definitions(void)
 			bool any = paxos_portable_alarm();
 
 			any |= paxos_zones_look();
-			any |= paxos_extensions_look();
 			again = any;
 		}
-		compares = paxos_not_null_look();
+		has_steps = paxos_upgrade_steps_look();
 		PopActiveSnapshot();
 		CommitTransactionCommand();
 	}

@@ -142,11 +142,8 @@ paxos_compare_digests(PaxosLife *life)
 			all[n++] = life->peers[i]->divergence;
 	}
 	paxos_divergence_judge(all, n); /* the answers of the last round */
-	if (life->forward != NULL)
-		paxos_peer_ask_procedures(life->forward, life->now);
 	for (int i = 0; i < life->n_peers; i++)
 	{
-		paxos_peer_ask_procedures(life->peers[i], life->now);
 		if (life->peers[i]->node == life->self)
 			continue;
 		give_up_silent_peer(life, life->peers[i]);

@@ -31,7 +31,6 @@
 #include "base/version.h"
 #include "proposer/message.h"
 #include "proposer/peer.h"
-#include "session/wait_state.h"
 
 /* What a message weighs beside its parameters. */
 #define MESSAGE_OVERHEAD_BYTES 160
@@ -77,8 +76,6 @@ static const Statement statements[] = {
 								 {UUIDOID, INT4OID, INT4OID, TEXTOID},
 								 1,
 								 {BOOLOID}},
-	[PAXOS_MESSAGE_PROCEDURES] =
-		{"", "SELECT pg_catalog.to_regprocedure($1) IS NOT NULL", 1, {TEXTOID}, 1, {BOOLOID}},
 	[PAXOS_MESSAGE_PREVOTE] = {"paxos_pre_vote",
 							   "SELECT * FROM paxos.pre_vote($1, $2, $3, $4)",
 							   4,
@@ -93,15 +90,6 @@ static const Statement statements[] = {
 							   10,
 							   {INT4OID, INT8OID, INT8OID, INT8OID, INT8OID, INT8ARRAYOID,
 								INT8ARRAYOID, BOOLARRAYOID, BYTEAARRAYOID, INT8OID}},
-	[PAXOS_MESSAGE_ACCEPT] =
-		{"paxos_accept",
-		 "CALL paxos.accept($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15,"
-		 " NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL)",
-		 15,
-		 {UUIDOID, INT4OID, INT4OID, INT8OID, INT8OID, INT8OID, BYTEAARRAYOID, INT8OID, INT8OID,
-		  INT8OID, BOOLOID, INT8OID, INT8OID, INT8OID, INT8OID},
-		 8,
-		 {INT4OID, INT8OID, INT8OID, INT8OID, INT8OID, INT8OID, INT8OID, INT8OID}},
 	[PAXOS_MESSAGE_ACCEPT_SLOTS] =
 		{"paxos_accept_slots", PAXOS_CALL_ACCEPT_SLOTS, 1, {BYTEAOID}, 1, {BYTEAOID}},
 	[PAXOS_MESSAGE_HANDOVER] = {"paxos_hand_over",
@@ -128,13 +116,6 @@ static const Statement statements[] = {
 							   {INT4OID, INT8OID, INT8OID}},
 	[PAXOS_MESSAGE_MAIL] =
 		{"paxos_mail", PAXOS_CALL_DELIVER_MESSAGES, 1, {BYTEAOID}, 1, {BYTEAOID}},
-	[PAXOS_MESSAGE_FORWARD] = {"paxos_forward",
-							   "SELECT paxos.forward($1, $2, $3, $4, $5, $6, $7)",
-							   7,
-							   {UUIDOID, INT4OID, INT4OID, INT8OID, BOOLOID, BYTEAARRAYOID,
-								INT8OID},
-							   1,
-							   {BOOLOID}},
 	[PAXOS_MESSAGE_FORWARD_BATCHES] =
 		{"paxos_forward_batches", PAXOS_CALL_FORWARD_BATCHES, 1, {BYTEAOID}, 1, {BYTEAOID}},
 };
@@ -144,7 +125,7 @@ static px_node our_node;
 static uint64 our_incarnation;
 static char our_address[PX_MAX_CONNINFO];
 
-/* A bytea[] or an Accept being encoded; kept between messages so that its memory is. */
+/* An array or a message being encoded; kept between messages so that its memory is. */
 static StringInfoData array_buf;
 
 void
@@ -197,16 +178,16 @@ is_prepared_at_once(const PaxosPeer *peer, PaxosMessageKind kind)
 	if (kind == PAXOS_MESSAGE_GREET)
 		return true;
 	if (peer->forwarding)
-		return kind == (peer->mail ? PAXOS_MESSAGE_MAIL : PAXOS_MESSAGE_FORWARD);
-	return statements[kind].name[0] != '\0' && kind != PAXOS_MESSAGE_ACCEPT_SLOTS &&
-		   kind != PAXOS_MESSAGE_MAIL && kind != PAXOS_MESSAGE_FORWARD;
+		return kind == (peer->mail ? PAXOS_MESSAGE_MAIL : PAXOS_MESSAGE_FORWARD_BATCHES);
+	return statements[kind].name[0] != '\0' && kind != PAXOS_MESSAGE_MAIL &&
+		   kind != PAXOS_MESSAGE_FORWARD_BATCHES;
 }
 
 /* The answers to the statements being prepared let it greet. */
 void
 paxos_peer_send_statements(PaxosPeer *peer, px_usec now)
 {
-	for (PaxosMessageKind kind = PAXOS_MESSAGE_GREET; kind <= PAXOS_MESSAGE_FORWARD; kind++)
+	for (PaxosMessageKind kind = PAXOS_MESSAGE_GREET; kind < lengthof(statements); kind++)
 	{
 		if (is_prepared_at_once(peer, kind) && !prepare(peer, kind, now))
 			return;
@@ -250,19 +231,6 @@ add_int4(Params *p, uint32 v)
 	add_fixed(p, u.number, 4);
 }
 
-static void
-add_bool(Params *p, bool v)
-{
-	union
-	{
-		uint64 number;
-		uint8 byte;
-	} u = {0};
-
-	u.byte = v ? 1 : 0;
-	add_fixed(p, u.number, 1);
-}
-
 /* The header of an array as array_send() writes it. */
 static void
 begin_array(Oid element, int n)
@@ -276,18 +244,6 @@ begin_array(Oid element, int n)
 		pq_sendint32(&array_buf, n);
 		pq_sendint32(&array_buf, 1); /* lower bound */
 	}
-}
-
-static void
-add_bytea_array(Params *p, const px_bytes *values, int n)
-{
-	begin_array(BYTEAOID, n);
-	for (int i = 0; i < n; i++)
-	{
-		pq_sendint32(&array_buf, values[i].len);
-		appendBinaryStringInfo(&array_buf, (const char *) values[i].data, values[i].len);
-	}
-	add_bytes(p, array_buf.data, array_buf.len);
 }
 
 static void
@@ -372,8 +328,7 @@ paxos_peer_send_greeting(PaxosPeer *peer, px_usec now)
 
 /*
  * Say where this node is to be found: who was away for long may know nobody who is still
- * there (acceptor/address.c).  Not prepared: once for each connection, and an older script
- * does not have it.
+ * there (acceptor/address.c).  Not prepared: it is sent once for each connection.
  */
 void
 paxos_peer_send_introduction(PaxosPeer *peer, px_usec now)
@@ -385,23 +340,6 @@ paxos_peer_send_introduction(PaxosPeer *peer, px_usec now)
 	add_header(peer, &p);
 	add_bytes(&p, our_address, (int) strlen(our_address));
 	(void) send_call(peer, PAXOS_MESSAGE_INTRODUCE, &p, now);
-}
-
-/*
- * Does the member's script have what an older one lacks?  Asked again now and then: ALTER EXTENSION may come
- * while the connection stands.
- */
-void
-paxos_peer_ask_procedures(PaxosPeer *peer, px_usec now)
-{
-	const char *name = peer->forwarding ? "paxos.forward_batches(pg_catalog.bytea)"
-										: "paxos.accept_slots(pg_catalog.bytea)";
-	Params p = {.bytes = MESSAGE_OVERHEAD_BYTES};
-
-	if (peer->compact_asked || peer->mail)
-		return;
-	add_bytes(&p, name, (int) strlen(name));
-	peer->compact_asked = send_call(peer, PAXOS_MESSAGE_PROCEDURES, &p, now) != NULL;
 }
 
 void
@@ -436,47 +374,23 @@ paxos_peer_send_prepare(PaxosPeer *peer, const px_prepare *m, px_usec now)
 void
 paxos_peer_send_accept(PaxosPeer *peer, const px_accept *m, px_usec now)
 {
-	Params p;
+	Params p = {.bytes = MESSAGE_OVERHEAD_BYTES};
+	PaxosSender sender;
 	PaxosPending *sent;
-	px_usec leases_us = 0; /* a member confirms only the read leases that it has been sent */
 
 	if (peer->state != PAXOS_PEER_UP)
 		return; /* spare the encoding */
-	if (peer->takes_compact)
-	{
-		PaxosSender sender = {our_cluster, paxos_version_with(peer->node), our_node};
-
-		leases_us = m->leases.us;
-		resetStringInfo(&array_buf);
-		paxos_accept_write(&array_buf, &sender, m);
-		p.n = 0;
-		p.bytes = MESSAGE_OVERHEAD_BYTES;
-		add_bytes(&p, array_buf.data, array_buf.len);
-		sent = send_call(peer, PAXOS_MESSAGE_ACCEPT_SLOTS, &p, now);
-	}
-	else
-	{
-		add_header(peer, &p);
-		add_int8(&p, m->ballot);
-		add_int8(&p, m->stream);
-		add_int8(&p, m->first);
-		add_bytea_array(&p, m->values, m->n_values);
-		add_int8(&p, m->chosen);
-		add_int8(&p, m->sent_at);
-		add_int8(&p, m->lease_us);
-		add_bool(&p, m->lease_readable);
-		add_int8(&p, m->truncatable);
-		add_int8(&p, m->read.incarnation);
-		add_int8(&p, m->read.seq);
-		add_int8(&p, m->read.index);
-		sent = send_call(peer, PAXOS_MESSAGE_ACCEPT, &p, now);
-	}
+	sender = (PaxosSender){our_cluster, paxos_version_with(peer->node), our_node};
+	resetStringInfo(&array_buf);
+	paxos_accept_write(&array_buf, &sender, m);
+	add_bytes(&p, array_buf.data, array_buf.len);
+	sent = send_call(peer, PAXOS_MESSAGE_ACCEPT_SLOTS, &p, now);
 	if (sent == NULL)
 		return;
 	sent->ballot = m->ballot;
 	sent->stream = m->stream;
 	sent->sent_at = m->sent_at;
-	sent->leases_us = leases_us;
+	sent->leases_us = m->leases.us;
 }
 
 void
@@ -535,24 +449,14 @@ park(PaxosPeer *peer, const Params *p)
 {
 	PaxosParked *parked;
 	PaxosParked **at;
-	Size len = 0;
-	char *to;
 
 	if (peer->parked_bytes + p->bytes > (uint64) paxos_max_unsent_kb * 1024)
 		return; /* lost, as on a broken connection: sent again later */
-	for (int i = 0; i < p->n; i++)
-		len += p->lengths[i];
-	parked =
-		MemoryContextAllocHuge(GetMemoryChunkContext(peer), offsetof(PaxosParked, bytes) + len);
+	parked = MemoryContextAllocHuge(GetMemoryChunkContext(peer),
+									offsetof(PaxosParked, bytes) + p->lengths[0]);
 	parked->next = NULL;
-	parked->n = p->n;
-	to = parked->bytes;
-	for (int i = 0; i < p->n; i++)
-	{
-		parked->lengths[i] = p->lengths[i];
-		memcpy(to, p->values[i], p->lengths[i]);
-		to += p->lengths[i];
-	}
+	parked->len = p->lengths[0];
+	memcpy(parked->bytes, p->values[0], parked->len);
 	for (at = &peer->parked; *at != NULL; at = &(*at)->next)
 		;
 	*at = parked;
@@ -565,18 +469,11 @@ paxos_peer_send_parked(PaxosPeer *peer, px_usec now)
 	while (peer->parked != NULL && peer->state == PAXOS_PEER_UP)
 	{
 		PaxosParked *parked = peer->parked;
-		Params p;
-		const char *from = parked->bytes;
+		Params p = {.bytes = MESSAGE_OVERHEAD_BYTES};
 
 		peer->parked = parked->next;
-		p.n = 0;
-		p.bytes = MESSAGE_OVERHEAD_BYTES;
-		for (int i = 0; i < parked->n; i++)
-		{
-			add_bytes(&p, from, parked->lengths[i]);
-			from += parked->lengths[i];
-		}
-		(void) send_call(peer, PAXOS_MESSAGE_FORWARD, &p, now);
+		add_bytes(&p, parked->bytes, parked->len);
+		(void) send_call(peer, PAXOS_MESSAGE_FORWARD_BATCHES, &p, now);
 		pfree(parked);
 	}
 	peer->parked_bytes = 0;
@@ -586,32 +483,19 @@ void
 paxos_peer_send_forward(PaxosPeer *peer, const px_forward *m, px_usec now)
 {
 	Params p = {.bytes = MESSAGE_OVERHEAD_BYTES};
+	PaxosSender sender = {our_cluster, paxos_version_with(peer->node), our_node};
 	PaxosPending *sent;
 
 	Assert(peer->forwarding);
-	if (peer->takes_compact)
-	{
-		PaxosSender sender = {our_cluster, paxos_version_with(peer->node), our_node};
-
-		resetStringInfo(&array_buf);
-		paxos_forward_write(&array_buf, &sender, m);
-		add_bytes(&p, array_buf.data, array_buf.len);
-	}
-	else
-	{
-		add_header(peer, &p);
-		add_int8(&p, m->incarnation);
-		add_bool(&p, m->resend);
-		add_bytea_array(&p, m->batches, m->n_batches);
-		add_int8(&p, m->read_seq);
-	}
+	resetStringInfo(&array_buf);
+	paxos_forward_write(&array_buf, &sender, m);
+	add_bytes(&p, array_buf.data, array_buf.len);
 	if (peer->state != PAXOS_PEER_UP)
 	{
 		park(peer, &p);
 		return;
 	}
-	sent = send_call(
-		peer, peer->takes_compact ? PAXOS_MESSAGE_FORWARD_BATCHES : PAXOS_MESSAGE_FORWARD, &p, now);
+	sent = send_call(peer, PAXOS_MESSAGE_FORWARD_BATCHES, &p, now);
 	if (sent != NULL && m->n_batches > 0)
 	{
 		sent->commands = true;
@@ -821,32 +705,12 @@ paxos_peer_decode(PaxosPeer *peer, const PGresult *res, const PaxosPending *sent
 			event->kind = PAXOS_PEER_EV_PROMISE;
 			return !PQgetisnull(res, 0, 0) && decode_promise(peer, res, sent, &event->u.promise) &&
 				   event->u.promise.refusal <= PX_REFUSED_NOT_VOTING;
-		case PAXOS_MESSAGE_ACCEPT:
-			echo_accept(sent, event);
-			event->u.accepted.refusal = get_int4(res, 0) & ~PAXOS_ANSWER_WATCHED;
-			event->u.accepted.watched = (get_int4(res, 0) & PAXOS_ANSWER_WATCHED) != 0;
-			event->u.accepted.unused = false;
-			event->u.accepted.wish = PX_LEASE_NONE;
-			event->u.accepted.asked_at = 0;
-			event->u.accepted.promised = get_int8(res, 1);
-			event->u.accepted.first = get_int8(res, 2);
-			event->u.accepted.next = get_int8(res, 3);
-			event->u.accepted.applied = get_int8(res, 4);
-			event->u.accepted.durable = get_int8(res, 5);
-			event->u.accepted.truncated = get_int8(res, 6);
-			event->u.accepted.config = get_int8(res, 7);
-			return !PQgetisnull(res, 0, 0) && event->u.accepted.refusal <= PX_REFUSED_NOT_VOTING;
 		case PAXOS_MESSAGE_ACCEPT_SLOTS:
 			echo_accept(sent, event);
 			return paxos_accepted_read(PQgetvalue(res, 0, 0), PQgetlength(res, 0, 0),
 									   &event->u.accepted);
 		case PAXOS_MESSAGE_HANDOVER:
 			event->kind = PAXOS_PEER_EV_HANDOVER_REPLY;
-			return true;
-		case PAXOS_MESSAGE_FORWARD:
-			event->kind = PAXOS_PEER_EV_FORWARD_REPLY;
-			event->u.forward_reply =
-				(px_forward_reply){.leads = !PQgetisnull(res, 0, 0) && *PQgetvalue(res, 0, 0) != 0};
 			return true;
 		case PAXOS_MESSAGE_FORWARD_BATCHES:
 			event->kind = PAXOS_PEER_EV_FORWARD_REPLY;
@@ -876,28 +740,9 @@ paxos_peer_decode(PaxosPeer *peer, const PGresult *res, const PaxosPending *sent
 		case PAXOS_MESSAGE_STATEMENTS:
 		case PAXOS_MESSAGE_GREET:
 		case PAXOS_MESSAGE_INTRODUCE:
-		case PAXOS_MESSAGE_PROCEDURES:
 			break;
 	}
 	return false;
-}
-
-void
-paxos_peer_hear_procedures(PaxosPeer *peer, px_usec now)
-{
-	PGresult *res = peer->answer;
-	bool there = false;
-
-	peer->answer = NULL;
-	if (res != NULL && row_valid(res, &statements[PAXOS_MESSAGE_PROCEDURES]))
-		there = *PQgetvalue(res, 0, 0) != 0;
-	PQclear(res);
-	if (!there)
-		peer->compact_asked = false; /* again, some time */
-	else if (prepare(peer,
-					 peer->forwarding ? PAXOS_MESSAGE_FORWARD_BATCHES : PAXOS_MESSAGE_ACCEPT_SLOTS,
-					 now))
-		end_of_statements(peer, now);
 }
 
 /*

@@ -63,11 +63,6 @@ extern void paxos_peer_send_mail(PaxosPeer *peer, const char *messages, int len,
 /* Ask what kind of member it is, and how far; unless that is asked already. */
 extern void paxos_peer_send_look(PaxosPeer *peer, px_usec now);
 
-/* Ask whether its script has paxos.accept_slots(), or for forwarding paxos.forward_batches(), unless
- * that is in use; and hear the answer. */
-extern void paxos_peer_ask_procedures(PaxosPeer *peer, px_usec now);
-extern void paxos_peer_hear_procedures(PaxosPeer *peer, px_usec now);
-
 /* Digests of recent slots, when there is something new to compare. */
 extern void paxos_peer_send_digests(PaxosPeer *peer, px_usec now);
 

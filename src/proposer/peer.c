@@ -112,8 +112,6 @@ close_connection(PaxosPeer *peer)
 	peer->n_commands_pending = 0;
 	peer->comparing = false;
 	peer->asked = false;
-	peer->compact_asked = false;
-	peer->takes_compact = false;
 	drop_parked(peer);
 }
 

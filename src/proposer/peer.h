@@ -35,17 +35,14 @@ typedef enum PaxosMessageKind
 	PAXOS_MESSAGE_STATEMENTS, /* preparing the statements */
 	PAXOS_MESSAGE_GREET,
 	PAXOS_MESSAGE_INTRODUCE,
-	PAXOS_MESSAGE_PROCEDURES, /* is there the form with one argument? */
 	PAXOS_MESSAGE_PREVOTE,
 	PAXOS_MESSAGE_PREPARE,
-	PAXOS_MESSAGE_ACCEPT,
-	PAXOS_MESSAGE_ACCEPT_SLOTS, /* the same, as one argument */
+	PAXOS_MESSAGE_ACCEPT_SLOTS,
 	PAXOS_MESSAGE_HANDOVER,
 	PAXOS_MESSAGE_LOOK,
 	PAXOS_MESSAGE_DIGESTS,
 	PAXOS_MESSAGE_MAIL,
-	PAXOS_MESSAGE_FORWARD,
-	PAXOS_MESSAGE_FORWARD_BATCHES /* the same, as one argument */
+	PAXOS_MESSAGE_FORWARD_BATCHES
 } PaxosMessageKind;
 
 /* What was sent and is not answered: what the core wants echoed and does not travel. */
@@ -68,9 +65,8 @@ typedef struct PaxosPending
 typedef struct PaxosParked
 {
 	struct PaxosParked *next;
-	int n;
-	int lengths[PAXOS_MAX_PARAMS];
-	char bytes[FLEXIBLE_ARRAY_MEMBER]; /* the values, one after another */
+	int len;
+	char bytes[FLEXIBLE_ARRAY_MEMBER];
 } PaxosParked;
 
 typedef struct PaxosPeer
@@ -119,9 +115,6 @@ typedef struct PaxosPeer
 	px_usec awaited_since; /* forwarding: when the wait for the next answer began, or 0 */
 	int silences;          /* how often it was cut because that wait was too long */
 
-	bool compact_asked;         /* whether its Accept or Forward has the form with one argument;
-								 * or that is being prepared */
-	bool takes_compact;         /* it is prepared */
 	PaxosDivergence divergence; /* the member's state beside this node's */
 	bool comparing;             /* digests are sent and not answered */
 	bool asked;                 /* what it is like has been asked and not answered */

@@ -143,15 +143,7 @@ complete_oldest(PaxosPeer *peer, PaxosPeerEvent *event, px_usec now)
 
 	if (sent.kind == PAXOS_MESSAGE_STATEMENTS)
 	{
-		if (peer->state == PAXOS_PEER_UP)
-			peer->takes_compact = true;
-		else
-			paxos_peer_send_greeting(peer, now);
-		return false;
-	}
-	if (sent.kind == PAXOS_MESSAGE_PROCEDURES)
-	{
-		paxos_peer_hear_procedures(peer, now);
+		paxos_peer_send_greeting(peer, now);
 		return false;
 	}
 	if (sent.kind == PAXOS_MESSAGE_GREET)
@@ -166,7 +158,6 @@ complete_oldest(PaxosPeer *peer, PaxosPeerEvent *event, px_usec now)
 		if (peer->forwarding)
 			paxos_peer_send_parked(peer, now);
 		paxos_peer_send_introduction(peer, now);
-		paxos_peer_ask_procedures(peer, now);
 		return peer->state == PAXOS_PEER_UP;
 	}
 	if (sent.kind == PAXOS_MESSAGE_INTRODUCE)

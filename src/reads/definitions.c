@@ -254,6 +254,13 @@ waits_in_advance(Node *statement)
 		   GetCommandLogLevel(statement) == LOGSTMT_DDL;
 }
 
+/* The administrator must be able to update the script, and to drop local objects that keep it from being updated. */
+static bool
+awaits_update(void)
+{
+	return paxos_membership_here() == PAXOS_NO_DATABASE && paxos_script_is_outdated();
+}
+
 static void
 check_utility(const PaxosUtility *u)
 {
@@ -264,7 +271,7 @@ check_utility(const PaxosUtility *u)
 	if (!utility_writes(statement))
 	{
 		if (is_top_level && paxos_reads_are_transparent() && waits_in_advance(statement) &&
-			paxos_member_here() && paxos_statement_try_read_index())
+			!awaits_update() && paxos_member_here() && paxos_statement_try_read_index())
 			(void) confirm();
 		return;
 	}

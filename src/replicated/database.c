@@ -27,6 +27,7 @@
 #include "base/invalidation.h"
 #include "base/once.h"
 #include "base/own_scan.h"
+#include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "core/px_table.h"
@@ -125,9 +126,9 @@ paxos_database_table(void)
 	Oid relid = paxos_internal_relid(PAXOS_DATABASE_TABLE);
 
 	if (!OidIsValid(relid))
-		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("table %s.%s is missing", PAXOS_SCHEMA, PAXOS_DATABASE_TABLE),
-						errhint("Run CREATE EXTENSION paxos_ext.")));
+		paxos_require_script();
+	if (!OidIsValid(relid))
+		elog(ERROR, "table %s.%s is missing", PAXOS_SCHEMA, PAXOS_DATABASE_TABLE);
 	return relid;
 }
 

@@ -408,7 +408,7 @@ paxos_part_store(const PaxosReplicated *r, px_node origin, const PaxosSetPart *p
 	if (part->fragment != NULL && part->first_fragment == 0)
 		n_keys = CONTINUES;
 
-	/* A node can go back to 1.3, which knows no references, until commands have a later format. */
+	/* Parts in an older format are copied, as their release did. */
 	if (version >= PAXOS_VERSION_1_4 && n_keys != HOLDS_TABLES)
 		command = paxos_reference_make(e, r->applied, offset, bytes);
 	if (command == NULL)

@@ -20,7 +20,6 @@
 #include "executor/executor.h"
 #include "funcapi.h"
 #include "miscadmin.h"
-#include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
@@ -40,7 +39,6 @@
 
 PG_FUNCTION_INFO_V1(paxos_sequence_last_value);
 PG_FUNCTION_INFO_V1(paxos_sequence_data);
-PG_FUNCTION_INFO_V1(paxos_refresh_sequence);
 
 #ifndef F_PG_GET_SEQUENCE_DATA
 #define F_PG_GET_SEQUENCE_DATA InvalidOid
@@ -105,13 +103,6 @@ paxos_sequence_data(PG_FUNCTION_ARGS)
 	values[1] = BoolGetDatum(position.called);
 	nulls[0] = nulls[1] = !readable;
 	return paxos_result_row(fcinfo, values, nulls);
-}
-
-/* The script of 1.2 creates paxos.refresh_sequence() with this symbol, and that of 1.5 drops it. */
-Datum
-paxos_refresh_sequence(PG_FUNCTION_ARGS)
-{
-	elog(ERROR, "paxos.refresh_sequence() is no longer supported");
 }
 
 void

@@ -47,6 +47,7 @@
 #include "base/invalidation.h"
 #include "base/own_objects.h"
 #include "base/own_scan.h"
+#include "base/require.h"
 #include "base/settings.h"
 #include "base/stand_aside.h"
 #include "base/trial.h"
@@ -273,7 +274,10 @@ paxos_internal_function(const char *name, int n_types, const Oid *types)
 	function =
 		GetSysCacheOid3(PROCNAMEARGSNSP, Anum_pg_proc_oid, CStringGetDatum(name),
 						PointerGetDatum(buildoidvector(types, n_types)), ObjectIdGetDatum(schema));
-	return paxos_is_own_object(ProcedureRelationId, function) ? function : InvalidOid;
+	if (paxos_is_own_object(ProcedureRelationId, function))
+		return function;
+	paxos_require_script();
+	return InvalidOid;
 }
 
 Relation
@@ -281,6 +285,8 @@ paxos_open_internal(const char *name, LOCKMODE mode)
 {
 	Oid relid = paxos_internal_relid(name);
 
+	if (!OidIsValid(relid))
+		paxos_require_script();
 	if (!OidIsValid(relid))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),

@@ -17,7 +17,7 @@
 #include "server.h"
 
 const int paxos_protocol_min = 1;
-const int paxos_protocol_max = 6;
+const int paxos_protocol_max = 7;
 
 int format_in_use = 3;
 int paxos_compression = PAXOS_COMPRESSION_LZ4;

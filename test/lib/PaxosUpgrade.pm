@@ -227,6 +227,12 @@ sub upgrade_node_by_node
 	for my $n ($c->nodes)
 	{
 		await_commits($c, $load);
+		if ($n == $n1)
+		{
+			$n->restart_with($_) for undef, $bindir;
+			await_commits($c, $load);
+			is($n->sql($c->{contents}), $contents, 'a node can go back until its script is updated');
+		}
 		$n->restart_with(undef);
 		await_commits($c, $load);
 		is($n->sql($c->{contents}), $contents, "node $n->{number} serves with the new library and the old script");
@@ -275,7 +281,9 @@ sub upgrade_all_at_once
 	$n1->kill9;
 	$c->restart_all_with(undef);
 
-	is($_->sql_after_barrier($c->{contents}), $contents, "node $_->{number} has everything under the old script") for $c->nodes;
+	is($n1->sql('SELECT DISTINCT extension_version FROM paxos.cluster'),
+		$protocol < 6 ? $PaxosCluster::EXTENSION : '1.4', 'only a script before 1.4 is updated at the start');
+	is($_->sql_after_barrier($c->{contents}), $contents, "node $_->{number} has everything") for $c->nodes;
 	is($n3->sql('SELECT state FROM paxos.snapshot_progress'), 'none', '... the last one from the old log');
 	$_->sql('ALTER EXTENSION paxos_ext UPDATE') for $c->nodes;
 	is_deeply(PaxosSchema::schema_of($n1), $schema, 'the schema is dumped as before');

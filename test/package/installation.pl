@@ -1,6 +1,6 @@
 # Installs the package and forms a cluster by the manual, page by page, writes on all servers,
 # restarts them, upgrades the package under them, and takes everything away again; then upgrades a
-# cluster of 1.3.  In between it is installed from source.
+# cluster of 1.4.  In between it is installed from source.
 use strict;
 use warnings;
 use Cwd qw(realpath);
@@ -73,20 +73,17 @@ drop_servers();
 run_on('db1', 'root', 'make -C paxos_ext uninstall && rm -r paxos_ext');
 is(run_on('db1', 'root', 'find /usr /var/lib/dpkg -name "*paxos*ext*"'), '', '"make uninstall" leaves nothing');
 
-# ---- from 1.3, which `make install` has installed ------------------------------------------------------
+# ---- from 1.4, which `make install` has installed ------------------------------------------------------
 system('cp', '-r', "$released/usr", "$root/") == 0 or die;
 create_servers();
 follow(qr{^(?:scripts/package|make install|apt-get.*)$}m);
 form_cluster();
-is(sql('db1', "SELECT extversion FROM pg_extension WHERE extname = 'paxos_ext'"), '1.3', 'a cluster of 1.3');
+is(sql('db1', "SELECT extversion FROM pg_extension WHERE extname = 'paxos_ext'"), '1.4', 'a cluster of 1.4');
 start_writing();
-write_on_all('in 1.3');
+write_on_all('in 1.4');
 run_on('db1', 'root', 'apt-get install ./postgresql-15-paxos-ext_*.deb');
 like(run_on('db1', 'root', "dpkg -V postgresql-15-paxos-ext; dpkg -S $library"), qr/\Apostgresql-15-paxos-ext: /, 'the package takes the place of its files');
-write_on_all('with 1.3 in memory');
-my $early = try_sql('db1', 'ALTER EXTENSION paxos_ext UPDATE');
-like($early->{out}, qr/ERROR:  could not find function "paxos_\w+" in file/, 'ALTER EXTENSION before the restart fails');
-is(sql('db1', "SELECT extversion FROM pg_extension WHERE extname = 'paxos_ext'"), '1.3', 'and changes nothing');
+write_on_all('with 1.4 in memory');
 
 my ($restart) = PaxosManual::sections("$docs/upgrade.md", 'paxos_ext');
 for my $server (@servers)
@@ -95,12 +92,12 @@ for my $server (@servers)
 	await_all_connected();
 	write_on_all("when $server is upgraded");
 }
-await($_, 'SELECT protocol_version = 6 FROM paxos.status') for @servers;
+await($_, 'SELECT protocol_version = 7 FROM paxos.status') for @servers;
 for my $block (PaxosManual::blocks("$docs/releases.md"))
 {
 	is($_, '', 'nothing is to be done, and there is no alarm') for carry_out($block);
 }
 drop_servers();
 run_on('db1', 'root', 'apt-get purge postgresql-15-paxos-ext');
-is(run_on('db1', 'root', 'find /usr /var/lib/dpkg -name "*paxos*ext*"'), '', 'nothing is left of 1.3 either');
+is(run_on('db1', 'root', 'find /usr /var/lib/dpkg -name "*paxos*ext*"'), '', 'nothing is left of 1.4 either');
 done_testing;

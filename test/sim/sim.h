@@ -820,7 +820,7 @@ typedef struct sim_node
 	px_node leader;
 	px_slot pub_chosen;
 	px_read_offer pub_offer; /* outlives the proposer, not the server */
-	bool compact;            /* its script has paxos.forward_batches() */
+	bool compact;            /* it is sent paxos.forward_batches() */
 	bool ready;
 	bool removed;
 

@@ -121,10 +121,6 @@ command_activity(void)
 	const PGresult *result;
 
 	open_database_to_look();
-	if (query_value(server.conn, "SELECT to_regclass('paxos.stat_activity')", NO_PARAMETERS) ==
-		NULL)
-		fail(EXIT_ERROR, NULL, "\"paxosctl restart\" updates it.",
-			 "the extension on this server is older than version 1.4");
 	execute(server.conn, "SET jit = off");
 	result = query(server.conn, options.json ? json_query : tree_query, NO_PARAMETERS);
 	if (options.json)

@@ -57,14 +57,12 @@ close_step(const void *database)
 		PARAMETERS(database));
 }
 
-/* The server may still run the library of 1.3. */
 void
 plan_closing(const char *database)
 {
-	if (!library_is_loaded() || server_setting(CLOSED_SETTING) != NULL)
-		plan_add(close_step, database, "close database \"%s\" to clients until it has the data%s",
-				 database,
-				 library_works_for(database) ? "" : " (until the restart, make it read-only)");
+	plan_add(close_step, database, "close database \"%s\" to clients until it has the data%s",
+			 database,
+			 library_works_for(database) ? "" : " (until the restart, make it read-only)");
 }
 
 void

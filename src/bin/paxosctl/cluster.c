@@ -20,15 +20,12 @@
 
 static Cluster cluster;
 
-/* Version 1.1 of the extension does not show the connection strings. */
 static bool
 can_see_conninfos(void)
 {
-	return query_is_true(
-		server.conn,
-		"SELECT has_function_privilege(to_regprocedure('paxos.member_conninfos()'), "
-		"'EXECUTE')",
-		NO_PARAMETERS);
+	return query_is_true(server.conn,
+						 "SELECT has_function_privilege('paxos.member_conninfos()', 'EXECUTE')",
+						 NO_PARAMETERS);
 }
 
 static void
@@ -63,12 +60,9 @@ ask_member(Member *member, PGconn *conn)
 	}
 }
 
-/* NULL if the extension is older than the view. */
 static PGresult *
 read_cluster_view(void)
 {
-	if (query_value(server.conn, "SELECT to_regclass('paxos.cluster')", NO_PARAMETERS) == NULL)
-		return NULL;
 	return query(server.conn,
 				 "SELECT node_id, address, reachable, to_jsonb(c) AS member FROM paxos.cluster c",
 				 NO_PARAMETERS);

@@ -260,18 +260,6 @@ extension_schema(PGconn *conn)
 		NO_PARAMETERS);
 }
 
-const char *
-function_prefix(PGconn *conn)
-{
-	const char *prefix = query_value(
-		conn,
-		"SELECT CASE WHEN extversion IN ('1.0', '1.1') THEN extnamespace::regnamespace || '.paxos_' END "
-		"FROM pg_extension WHERE extname = 'paxos_ext'",
-		NO_PARAMETERS);
-
-	return prefix != NULL ? prefix : "paxos.";
-}
-
 static const char *
 printable_name(const char *quoted)
 {

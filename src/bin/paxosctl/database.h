@@ -64,9 +64,6 @@ extern const char *extension_schema(PGconn *conn);
 extern PGresult *try_query_extension(PGconn *conn, const char *sql, Parameters parameters);
 extern PGresult *query_extension(PGconn *conn, const char *sql);
 
-/* What stands for "paxos_" in the name of an administrative function. */
-extern const char *function_prefix(PGconn *conn);
-
 /* Shell commands that run the statement, or paxosctl, on the server's own machine. */
 extern const char *psql_command(const char *port, const char *database, const char *statement);
 extern const char *paxosctl_command(const char *port, const char *database, const char *arguments);

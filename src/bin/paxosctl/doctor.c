@@ -302,7 +302,7 @@ check_quorum(const Cluster *cluster)
 			suggest(FIX, "to add a server", (ShellCommand){self, "paxosctl invite"});
 		else
 			suggest(FIX, "when you have prepared another server, with its connection string",
-					sql_on(self, "SELECT %sadd_member($$host=...$$::text)", prefix_on(self)));
+					sql_on(self, "SELECT paxos.add_member($$host=...$$::text)"));
 	}
 }
 
@@ -355,7 +355,7 @@ report_superseded(const Cluster *cluster)
 			continue;
 		suggest(FIX, "to add this server, if that one is in the recovered cluster",
 				is_managed(m) ? (ShellCommand){m, "paxosctl invite"}
-							  : sql_on(m, "SELECT %sadd_member($$host=...$$::text)", prefix_on(m)));
+							  : sql_on(m, "SELECT paxos.add_member($$host=...$$::text)"));
 	}
 	(void) finish_problems();
 	finish(EXIT_NO_QUORUM);

@@ -17,14 +17,6 @@
 #include "report.h"
 #include "server.h"
 
-#define CAN_DRAIN_QUERY "SELECT to_regprocedure('paxos.drain(interval)') IS NOT NULL AS can_drain"
-
-/* What an extension before 1.3 can do instead. */
-#define TRANSFER_QUERY                                                                    \
-	"SELECT 0 AS open_transactions, CASE WHEN role <> 'leader' THEN true "                \
-	"WHEN NOT EXISTS (SELECT FROM paxos.members WHERE voter AND connected AND NOT self) " \
-	"THEN false ELSE paxos.transfer_leadership(NULL) IS NOT NULL END AS handed_over FROM paxos.status"
-
 static int open_transactions = 0;
 static bool handed_over = true;
 
@@ -58,12 +50,6 @@ check_majority_stays(const Cluster *cluster, Purpose purpose)
 		check_one_majority(c, purpose);
 }
 
-static bool
-can_drain(PGconn *conn)
-{
-	return field_is_true(try_query(conn, CAN_DRAIN_QUERY, NO_PARAMETERS), 0, "can_drain");
-}
-
 static Drained
 try_to_drain(PGconn *conn, long seconds)
 {
@@ -73,9 +59,8 @@ try_to_drain(PGconn *conn, long seconds)
 
 	if (problem != NULL)
 		return (Drained){.error = problem};
-	result = can_drain(conn) ? try_query(conn, "SELECT * FROM paxos.drain($1::interval)",
-										 PARAMETERS(format("%ld seconds", seconds)))
-							 : try_query(conn, TRANSFER_QUERY, NO_PARAMETERS);
+	result = try_query(conn, "SELECT * FROM paxos.drain($1::interval)",
+					   PARAMETERS(format("%ld seconds", seconds)));
 	message = PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
 	if (!succeeded(result))
 		return (Drained){.error = one_line(message != NULL ? message : PQerrorMessage(conn))};
@@ -108,7 +93,7 @@ drain_node(PGconn *conn, long seconds)
 bool
 undrain_node(PGconn *conn)
 {
-	return extension_problem(conn) == NULL && can_drain(conn) &&
+	return extension_problem(conn) == NULL &&
 		   field_is_true(try_query(conn, "SELECT paxos.undrain()", NO_PARAMETERS), 0, "undrain");
 }
 
@@ -176,10 +161,6 @@ plan_for_each_cluster(StepFunction step, const char *description)
 	for (const char **database = databases; *database != NULL; database++)
 	{
 		use_database(*database);
-		if (!can_drain(server.conn))
-			fail(EXIT_ERROR, "Version 1.3 is the first that can.",
-				 "\"paxosctl restart\" works with older versions, too.",
-				 "the extension in database \"%s\" cannot drain a node", *database);
 		plan_add(step, *database, "%s of %s", description, all_databases_text());
 	}
 }

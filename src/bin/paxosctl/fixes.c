@@ -43,12 +43,6 @@ setting_of(const Member *member, const char *name)
 	return ask(member, "SELECT current_setting($1) AS value", PARAMETERS(name));
 }
 
-const char *
-prefix_on(const Member *member)
-{
-	return function_prefix(session_of(member));
-}
-
 static const char *
 port_of(const Member *member)
 {
@@ -405,12 +399,12 @@ suggest_for_stuck(const Cluster *cluster, const Member *member, const char *why)
 	if (suggest_for_local_tables(cluster, member))
 		return;
 	if (starts_with(why, "waiting for node"))
-		suggest(FIX, "if that node cannot be brought back",
-				sql_on(member, "SELECT %sfail_command(stuck_slot) FROM paxos.status WHERE stuck",
-					   prefix_on(member)));
+		suggest(
+			FIX, "if that node cannot be brought back",
+			sql_on(member, "SELECT paxos.fail_command(stuck_slot) FROM paxos.status WHERE stuck"));
 	else
 		suggest(FIX, "if it stays stuck when the other problems are fixed",
-				sql_on(member, "SELECT %sresync()", prefix_on(member)));
+				sql_on(member, "SELECT paxos.resync()"));
 }
 
 static void
@@ -481,15 +475,14 @@ void
 suggest_for_alarm(const Cluster *cluster, const Member *member, int row)
 {
 	const char *alarm = field(member->alarms, row, "alarm");
-	const char *prefix = prefix_on(member);
 
 	if (equal(alarm, "amnesia"))
 		suggest_for_amnesia(cluster, member);
 	else if (equal(alarm, "divergence"))
 		suggest(FIX, "to replace its consensus tables with those of another member",
-				sql_on(member, "SELECT %sresync()", prefix));
+				sql_on(member, "SELECT paxos.resync()"));
 	else if (equal(alarm, "library changed") || equal(alarm, "time zones changed"))
-		suggest(FIX, NULL, sql_on(member, "CALL %srebuild_text()", prefix));
+		suggest(FIX, NULL, sql_on(member, "CALL paxos.rebuild_text()"));
 	else if (equal(alarm, "draining"))
 		suggest(FIX, "unless it is about to be restarted",
 				(ShellCommand){member, "paxosctl undrain"});

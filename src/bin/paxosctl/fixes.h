@@ -12,9 +12,6 @@ extern ShellCommand sql_on(const Member *member, const char *fmt, ...) PRINTF_LI
 extern ShellCommand paxosctl_on(const Member *member, const char *arguments);
 extern ShellCommand control(const Member *member, const char *action);
 
-/* function_prefix() of that member. */
-extern const char *prefix_on(const Member *member);
-
 /* Each of these adds at least one command to the last problem. */
 extern void suggest_for_alarm(const Cluster *cluster, const Member *member, int row);
 extern void suggest_for_authority(const Cluster *cluster, const Member *self);

@@ -40,9 +40,7 @@ create_cluster_step(const void *argument)
 		options.name != NULL ? options.name : default_member_name(preparation.address);
 
 	(void) node_state();
-	query(server.conn,
-		  format("SELECT %screate_cluster(ARRAY[$1::text], ARRAY[$2::text])",
-				 function_prefix(server.conn)),
+	query(server.conn, "SELECT paxos.create_cluster(ARRAY[$1::text], ARRAY[$2::text])",
 		  PARAMETERS(node_conninfo(preparation.address, preparation.database),
 					 name != NULL ? name : "node1"));
 }
@@ -50,7 +48,7 @@ create_cluster_step(const void *argument)
 static void
 replicate_step(const void *argument)
 {
-	execute(server.conn, "SELECT %sreplicate_database()", function_prefix(server.conn));
+	execute(server.conn, "SELECT paxos.replicate_database()");
 }
 
 static void

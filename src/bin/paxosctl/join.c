@@ -233,8 +233,7 @@ change_members(const char *call, Parameters parameters)
 	int attempts = 0;
 
 	do
-		result = try_query(sponsor.conn, format("SELECT %s%s", function_prefix(sponsor.conn), call),
-						   parameters);
+		result = try_query(sponsor.conn, format("SELECT paxos.%s", call), parameters);
 	while (has_sqlstate(result, "40001") && ++attempts < CHANGE_ATTEMPTS);
 	return result;
 }

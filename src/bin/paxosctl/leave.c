@@ -123,9 +123,7 @@ static void
 remove_step(const void *name)
 {
 	PGresult *result =
-		try_query(server.conn,
-				  format("SELECT %sremove_member($1::text, false)", function_prefix(server.conn)),
-				  PARAMETERS(name));
+		try_query(server.conn, "SELECT paxos.remove_member($1::text, false)", PARAMETERS(name));
 
 	if (!succeeded(result))
 	{
@@ -138,7 +136,7 @@ remove_step(const void *name)
 static void
 leave_step(const void *argument)
 {
-	execute(server.conn, "SELECT %sleave_cluster(force => true)", function_prefix(server.conn));
+	execute(server.conn, "SELECT paxos.leave_cluster(force => true)");
 }
 
 /* The root has removed this node.  A database that has not followed yet may need its vote for that. */
@@ -195,8 +193,7 @@ command_leave(void)
 static void
 rejoin_step(const void *argument)
 {
-	PGresult *result = try_query(
-		server.conn, format("CALL %srejoin()", function_prefix(server.conn)), NO_PARAMETERS);
+	PGresult *result = try_query(server.conn, "CALL paxos.rejoin()", NO_PARAMETERS);
 
 	if (!succeeded(result))
 		fail_query(

@@ -16,8 +16,7 @@
 static const char *
 own_prefix(void)
 {
-	return server.superuser ? function_prefix(server.conn)
-							: format("%s.paxos_", extension_schema(server.conn));
+	return server.superuser ? "paxos." : format("%s.paxos_", extension_schema(server.conn));
 }
 
 static void

@@ -182,7 +182,7 @@ wait_for_all(bool voter, bool is_rejoining)
 
 	wait_for_database(NULL, voter, false);
 	if (!equal(server_setting("paxos.witness"), "on"))
-		execute(server.conn, "SELECT %sbarrier()", function_prefix(server.conn));
+		execute(server.conn, "SELECT paxos.barrier()");
 	further = further_databases(server.conn);
 	for (int i = 0; i < PQntuples(further); i++)
 		wait_for_database(field(further, i, "name"), voter, is_rejoining);

@@ -80,9 +80,7 @@ ask_for_consent(void)
 	if (!library_is_loaded())
 		fail(EXIT_ERROR, NULL, hint,
 			 "a new cluster made from this node alone may lack committed writes");
-	result = try_query(
-		server.conn, format("SELECT %srecover_from_majority_loss()", function_prefix(server.conn)),
-		NO_PARAMETERS);
+	result = try_query(server.conn, "SELECT paxos.recover_from_majority_loss()", NO_PARAMETERS);
 	fail_query(server.conn, result,
 			   starts_with(PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY), "a new cluster")
 				   ? hint
@@ -95,8 +93,6 @@ recover_at_new_address(const Member *self)
 	const char *name =
 		options.name != NULL ? options.name : default_member_name(preparation.address);
 
-	if (query_value(server.conn, "SELECT to_regproc('paxos.recover_as')", NO_PARAMETERS) == NULL)
-		execute(server.conn, "ALTER EXTENSION paxos_ext UPDATE");
 	return query(server.conn, "SELECT * FROM paxos.recover_as(true, $1, $2)",
 				 PARAMETERS(node_conninfo(preparation.address, server.database),
 							name != NULL ? name : self->name));
@@ -117,9 +113,7 @@ recover_step(const void *argument)
 		(!same_address(self->address, preparation.address) || options.name != NULL))
 		result = recover_at_new_address(self);
 	else
-		result = query(server.conn,
-					   format("SELECT * FROM %srecover_from_majority_loss(true)",
-							  function_prefix(server.conn)),
+		result = query(server.conn, "SELECT * FROM paxos.recover_from_majority_loss(true)",
 					   NO_PARAMETERS);
 	result_add("applied", field(result, 0, "applied"));
 	result_add("kept", field(result, 0, "kept"));

@@ -17,9 +17,6 @@ replicate_server(void)
 		server.conn, format("SELECT %s.paxos_replicate_server()", extension_schema(server.conn)),
 		NO_PARAMETERS);
 
-	if (has_sqlstate(result, "42883"))
-		fail(EXIT_ERROR, NULL, "\"paxosctl restart\" updates it.",
-			 "the extension on this server is older than version 1.4");
 	if (!succeeded(result))
 		fail_query(server.conn, result,
 				   has_sqlstate(result, "53400")

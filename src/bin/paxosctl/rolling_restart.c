@@ -138,6 +138,17 @@ plan_return(const char *database)
 				 all_databases_text(), version);
 }
 
+/* The others would not talk to this server after its restart. */
+static void
+check_rolling_upgrade(const Cluster *cluster)
+{
+	if (!options.force && cluster->n_members > 1 &&
+		query_is_true(server.conn, "SELECT protocol_speaks < 6 FROM paxos.status", NO_PARAMETERS))
+		fail(EXIT_ERROR, "A rolling upgrade starts from version 1.4.",
+			 "Stop all servers, and then start them with the new version.",
+			 "this server runs a version of paxos_ext before 1.4");
+}
+
 void
 command_restart(void)
 {
@@ -151,6 +162,7 @@ command_restart(void)
 	for (const char **database = databases; *database != NULL; database++)
 	{
 		use_database(*database);
+		check_rolling_upgrade(survey_cluster());
 		check_majority_stays(survey_cluster(), RESTART);
 		plan_add(drain_step, *database,
 				 "drain the node of %s, and give open transactions %ld seconds",

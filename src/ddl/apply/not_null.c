@@ -24,10 +24,15 @@
  */
 #include "postgres.h"
 
+#include "access/genam.h"
+#include "access/table.h"
+#include "catalog/indexing.h"
 #include "catalog/pg_class.h"
 #include "commands/defrem.h"
 #include "utils/builtins.h"
+#include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
+#include "utils/snapmgr.h"
 #include "utils/varlena.h"
 
 #include "command/ddl_option.h"
@@ -284,10 +289,39 @@ unknown_to_origin(const PaxosDdlOp *op, List *holders)
 	return holders;
 }
 
+/* The script of 1.4 lacks the table. */
+static void
+mark_checked(const List *holders)
+{
+	Oid relid = paxos_internal_relid(PAXOS_UNCHECKED_NOT_NULL);
+	Relation rel;
+	ListCell *lc;
+
+	if (!OidIsValid(relid))
+		return;
+	rel = table_open(relid, RowExclusiveLock);
+	foreach (lc, holders)
+	{
+		ScanKeyData key;
+		SysScanDesc scan;
+		HeapTuple row;
+
+		ScanKeyInit(&key, 1, BTEqualStrategyNumber, F_OIDEQ,
+					ObjectIdGetDatum(((ObjectAddress *) lfirst(lc))->objectId));
+		scan = systable_beginscan(rel, InvalidOid, false, SnapshotSelf, 1, &key);
+		while (HeapTupleIsValid(row = systable_getnext(scan)))
+			CatalogTupleDelete(rel, &row->t_self);
+		systable_endscan(scan);
+	}
+	table_close(rel, NoLock);
+}
+
 void
 paxos_not_null_before(const PaxosDdlOp *op)
 {
 	adopt(op, PAXOS_OPTION_NOT_NULL_BEFORE);
+	if (paxos_ddl_option(op, PAXOS_OPTION_NOT_NULL_BEFORE) != NULL)
+		mark_checked(paxos_not_null_holders(op));
 	if (paxos_ddl_option(op, PAXOS_OPTION_POSTGRES) != NULL)
 		paxos_not_null_prepare_older(op, unknown_to_origin(op, paxos_not_null_holders(op)));
 }

@@ -16,6 +16,9 @@
 /* The origin's major version of PostgreSQL, if that is below 18. */
 #define PAXOS_OPTION_POSTGRES "postgres"
 
+/* The table in schema paxos that lists the holders whose constraints no command has described yet. */
+#define PAXOS_UNCHECKED_NOT_NULL "unchecked_not_null"
+
 /* The command's tables, or the object that it changes, as ObjectAddress *.  One that is gone has InvalidOid. */
 extern List *paxos_not_null_holders(const PaxosDdlOp *op);
 

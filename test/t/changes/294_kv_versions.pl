@@ -186,22 +186,15 @@ cmp_ok((numbers('a'))[1], '>', $before, 'and when they begin again, no old one c
 $s->close;
 $c->stop_all;
 
-# ---- a cluster of release 1.0, whose scripts are updated one after the other ------------------------------------------------------------
+# ---- a cluster of release 1.0 ------------------------------------------------------------
 my $first = $ENV{PAXOS_FIRST_BINDIR} or die "PAXOS_FIRST_BINDIR is not set (run scripts/test)\n";
 $c = PaxosCluster->new(nodes => 3, prepare => sub { $_[0]->run_build($first) });
 $c->await_leader;
 ($n1, $n2, $n3) = $c->nodes;
 $n1->sql(q{SELECT paxos_kv_put('a', '1'), paxos_kv_put('b', '1')});
 $c->restart_all_with(undef);
-for my $n ($c->nodes)
-{
-	$n->sql('ALTER EXTENSION paxos_ext UPDATE');
-	$c->await_followers;
-	$_->sql(q{SELECT paxos_kv_put('a', '1')}) for $c->nodes;
-	$n->sql(q{BEGIN; UPDATE paxos.kv SET value = '2' WHERE key = 'b'; COMMIT});
-	$c->same_everywhere('SELECT string_agg(key || value, $$ $$ ORDER BY key) FROM paxos.kv', 'server ' . $n->id . ' is upgraded: the same rows');
-	is($n->sql('SELECT count(*), count(changed) FROM paxos.kv_versions'), '2|0', 'and no versions');
-}
+$n2->sql(q{BEGIN; UPDATE paxos.kv SET value = '2' WHERE key = 'b'; COMMIT});
+is($n2->sql('SELECT count(*), count(changed) FROM paxos.kv_versions'), '2|0', 'after the upgrade, rows have no versions');
 $n3->poll_sql('SELECT protocol_version FROM paxos.status', $PaxosCluster::PROTOCOL);
 $n3->sql("SELECT paxos_record_changes('paxos.kv', '1 day')");
 $n1->sql_after_barrier(q{SELECT paxos_kv_put('a', '1')});

@@ -1,5 +1,5 @@
-# Version 1.3 has left it to each node to name NOT NULL constraints.  DDL means the origin's nevertheless, an alarm reports
-# the rest, and paxos_replicate_not_null() repairs it.
+# Version 1.3 has left it to each node to name NOT NULL constraints.  DDL means the origin's nevertheless, and
+# paxos_replicate_not_null() repairs the rest.
 use strict;
 use warnings;
 use PaxosCluster;
@@ -10,7 +10,7 @@ plan skip_all => 'needs PostgreSQL 18' if qx('$PaxosCluster::BINDIR/postgres' --
 
 my $c = PaxosCluster->new(nodes => 3);
 $c->await_followers;
-my ($n1, $n2, $n3) = $c->nodes;
+my ($n1, $n2) = $c->nodes;
 $n1->sql('SELECT paxos_replicate_database()');
 $n1->sql(<<'SQL');
 CREATE TABLE item (a int CONSTRAINT one NOT NULL, b int CONSTRAINT two NOT NULL);
@@ -31,11 +31,6 @@ $n1->sql($_) for 'ALTER TABLE item DROP CONSTRAINT one', 'ALTER DOMAIN code DROP
 is($c->same_everywhere(q{SELECT pg_get_constraintdef(oid), conname FROM pg_constraint WHERE conrelid = 'item'::regclass}, 'DROP CONSTRAINT'),
 	'NOT NULL b|two', '... means the column that it means on its origin');
 
-$_->restart for $n3, $n2;
-my $alarm = q{SELECT substring(detail, '[^:]*$') FROM paxos.alarms WHERE alarm = 'constraints differ'};
-$n3->poll_sql($alarm, ' public.amount, public.heir, public.other');
-pass('the alarm names what differs');
-
 $n1->sql('SELECT paxos_replicate_not_null()');
 $c->await_equal;
 is_deeply(
@@ -47,6 +42,4 @@ is_deeply(
 		'other two NOT NULL b NO INHERIT local'
 	],
 	'the repair reaches node ' . $_->id) for $c->nodes;
-$n3->poll_sql($alarm, '');
-pass('the alarm ends');
 done_testing;

@@ -21,7 +21,7 @@ $n1->sql('CREATE ROLE admin');
 my $as_admin = 'SET ROLE admin; SELECT paxos_transfer_leadership(1)';
 $n1->fails("SET ROLE admin; SELECT paxos_$_(1)", '42501', qr/permission denied/, "paxos_$_() needs a privilege")
   for qw(remove_member promote_member demote_member alter_member transfer_leadership);
-is($n1->sql("GRANT EXECUTE ON FUNCTION paxos_transfer_leadership TO admin; $as_admin"), 1, 'GRANT needs no argument list');
+is($n1->sql("GRANT EXECUTE ON FUNCTION paxos_transfer_leadership(text) TO admin; $as_admin"), 1, 'GRANT covers both forms');
 $n1->fails("REVOKE ALL ON FUNCTION paxos_transfer_leadership(text) FROM admin; $as_admin", '42501', qr/permission denied/, 'REVOKE covers both forms');
 
 my $learner = $n1->worker_pid('learner');

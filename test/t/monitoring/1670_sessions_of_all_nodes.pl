@@ -106,8 +106,6 @@ is($here->sql($in_mail, database => 'mail', user => 'watcher'), '1|shop|', 'and 
 
 # ---- nodes that do not answer ----
 
-$there->sql('SET paxos.ddl = tables; ALTER FUNCTION paxos.act_for RENAME TO of_a_later_version');
-like($here->try('SELECT count(*) FROM paxos.stat_activity')->{err}, qr/WARNING: .*"\Q$name\E" are not shown.*not updated the extension/s, 'a node with an older script');
 $there->sigstop;
 $third->stop;
 $here->poll_sql("SELECT count(*) FROM paxos.members WHERE last_contact < clock_timestamp() - interval '5s'", 2);

@@ -6,8 +6,7 @@ use Test::More;
 
 my $c = PaxosCluster->new(nodes => 1, extension => 0);
 my $n = $c->node(1);
-$n->sql(q{CREATE EXTENSION paxos_ext VERSION '1.1'; CREATE ROLE node LOGIN IN ROLE paxos_peer});
-$c->form;
+$n->sql(q{CREATE EXTENSION paxos_ext VERSION '1.1'});
 $n->sql('CREATE SCHEMA other');
 $n->sql("CREATE FUNCTION other.$_ RETURNS int RETURN 1")
   for 'paxos_fail_command(bigint)', 'paxos_table_definition(regclass)', 'paxos_verify(regclass)', 'paxos_add_member(text, text, boolean)',

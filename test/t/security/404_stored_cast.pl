@@ -1,5 +1,5 @@
 # A foreign key to paxos.session with a user's cast, as version 1.1 has accepted it.  After the restart with this
-# version, and before ALTER EXTENSION, the cast no longer runs as a superuser, and the rows still go with their session.
+# version, the cast no longer runs as a superuser, and the rows still go with their session.
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # The change feed, results of request ids, the log and the extension's tables reveal nothing that SELECT
-# would refuse.  All of it holds before ALTER EXTENSION UPDATE, so the nodes have the script of 1.1.
+# would refuse.
 use strict;
 use warnings;
 use PaxosCluster;
@@ -8,7 +8,7 @@ use Test::More;
 my $c = PaxosCluster->new(nodes => 2, extension => 0);
 my ($n1, $n2) = $c->nodes;
 $_->sql(<<~'END') for $n1, $n2;
-	CREATE EXTENSION paxos_ext VERSION '1.1';
+	CREATE EXTENSION paxos_ext;
 	CREATE ROLE node LOGIN IN ROLE paxos_peer;
 	CREATE ROLE clerk LOGIN;
 	CREATE ROLE auditor LOGIN IN ROLE pg_read_all_data;
@@ -130,9 +130,7 @@ for my $dump ([ 'auditor', '--enable-row-security' ], ['backup'])
 	is(($text =~ /^COPY public\.hidden/m) + ($text =~ /secret key/), $role eq 'backup' ? 2 : 1, "pg_dump works for $role");
 }
 
-# ---- statistics, which the script of 1.2 removes ----
-my $sampled = q{SELECT count(*) > 0 FROM pg_stats WHERE schemaname = 'paxos' AND pg_stats::text LIKE '%secret%'};
-is($n2->sql("ANALYZE paxos.change; $sampled"), 't', 'ANALYZE has sampled the feed');
-$n2->sql('ALTER EXTENSION paxos_ext UPDATE');
-is($n2->sql("$sampled; ANALYZE paxos.change; $sampled"), "f\nf", 'after the update its values are not in pg_stats');
+# ---- statistics ----
+is($n2->sql(q{ANALYZE paxos.change; SELECT count(*) FROM pg_stats WHERE schemaname = 'paxos' AND pg_stats::text LIKE '%secret%'}),
+	0, 'the values of the feed are not in pg_stats');
 done_testing;

@@ -1,4 +1,4 @@
-# A subscription belongs to the role that inserted it.  Node 2 keeps the script of 1.1 throughout.
+# A subscription belongs to the role that inserted it.
 use strict;
 use warnings;
 use PaxosCluster;
@@ -6,11 +6,10 @@ use Test::More;
 
 my $c = PaxosCluster->new(nodes => 2, extension => 0);
 my ($n1, $n2) = $c->nodes;
-$_->sql(q{CREATE EXTENSION paxos_ext VERSION '1.1'}) for $n1, $n2;
+$_->sql(q{CREATE EXTENSION paxos_ext}) for $n1, $n2;
 $n2->sql('CREATE ROLE shifts_oids');
 $_->sql('CREATE ROLE node LOGIN IN ROLE paxos_peer; CREATE ROLE ada LOGIN; CREATE ROLE bob LOGIN; CREATE ROLE deputy LOGIN IN ROLE ada') for $n1, $n2;
 $c->form;
-$n1->sql('ALTER EXTENSION paxos_ext UPDATE');
 $n1->sql('GRANT ALL ON paxos.subscription TO ada, bob');
 
 sub run_as { my ($user, $sql, $node) = @_; return ($node // $n2)->sql_after_barrier($sql, user => $user) }

@@ -107,7 +107,7 @@ $n->fails($_, '42501', qr/schema "paxos" is reserved/, "not even with the CREATE
   q{ALTER FUNCTION to_timestamp(numeric) SET SCHEMA paxos};
 
 $n->sql(q{CREATE FUNCTION paxos.setval(regclass, bigint, boolean) RETURNS bigint LANGUAGE sql AS 'SELECT 1 / 0::bigint'});
-is($n->try("CREATE TEMP SEQUENCE s; SELECT setval('s', 7)")->{out}, '7', 'a function that the installed script lacks is not taken for ours');
+$n->fails("CREATE TEMP SEQUENCE s; SELECT setval('s', 7)", '55000', qr/too old/, 'a function that the installed script lacks is not taken for ours');
 $n->fails("ALTER EXTENSION paxos_ext UPDATE", '42723', qr/"setval" already exists/, 'nor does the update adopt it');
 $n->sql("DROP FUNCTION paxos.setval; ALTER EXTENSION paxos_ext UPDATE TO '1.1'");
 $n->sql(<<'END');
@@ -161,7 +161,8 @@ SKIP:
 	$old->stop;
 	$old->run_build(undef);
 	$old->start;
-	like($old->try('ALTER EXTENSION paxos_ext UPDATE')->{err}, qr/WARNING: .*view paxos.changes_kept used an operator/, 'the update says so');
+	$old->poll_sql('SELECT extversion FROM pg_extension WHERE extname = $$paxos_ext$$', $PaxosCluster::EXTENSION);
+	like($old->log_since(0), qr/WARNING: .*view paxos.changes_kept used an operator/, 'the update says so');
 	is($old->sql($used), '', 'and repairs them');
 	is($old->sql("SELECT reloptions FROM pg_class WHERE oid = 'paxos.sessions'::regclass::oid"), '{security_invoker=true}', 'with their options');
 }

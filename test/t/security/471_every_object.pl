@@ -25,7 +25,7 @@ decide closed => qw(
 # The same, and for members of paxos_peer.
 decide peers => qw(
   paxos_add_member paxos_remove_member add_member remove_member claim_any_invitation close_invitation drain health member_conninfos role_definitions
-  accept accept_slots act_for await_transactions caught_up check_conversion check_extensions check_function check_roles check_statement compare_digests compare_extension_tables compare_not_null lock_table unlock_tables
+  accept accept_slots act_for await_transactions caught_up check_conversion check_extensions check_function check_roles check_statement compare_digests lock_table unlock_tables
   configure create_extension deliver_messages describe_roles fetch form_begin form_contents form_identity form_lock form_probe form_reach
   form_record form_unlock forward forward_batches greet hand_over introduce is_instance join_record pre_vote
   prepare readmit sequence_next snapshot_objects snapshot_open snapshot_parts snapshot_read transfer try_statement verified
@@ -87,7 +87,6 @@ my %open = (
 	own_position => '1',
 	pg_notify => q{'a', 'b'},
 	paxos_sequence_mode => q{'secret_id_seq'},
-	refresh_sequence => q{'secret_id_seq'},
 	sequence_data => q{'secret_id_seq'},
 	row_version => 'ROW(1)',
 	session_vouched => '77');
@@ -102,7 +101,7 @@ decide hidden => qw(
   acceptor becoming change configuration former_member journal_file keeper kv kv_version kv_versions lock locks log log_entry logical_progress member_memory node
   notification ordered_sequence prepared recorded replicated replicated_database replicated_subscription replicated_subscription_state request sequence_range
   dropped_database dropped_role further_database role_order
-  session sessions set_part setting subscription verification window zone_files);
+  session sessions set_part setting subscription unchecked_not_null verification window zone_files);
 decide readable => qw(
   activity alarms changes_kept cluster conversion_progress large_object latencies lock_waits members object objects parallel_apply replicated_role snapshot_progress stat_activity stats status tables
   cluster_databases databases server_database unportable_definitions);
@@ -294,7 +293,5 @@ $other->stop;
 my $why = 'SELECT count(last_error) FROM paxos.members';
 $n->poll_sql($why, 1);
 is($n->sql($why, user => 'watcher') . $n->sql($why, user => 'nobody'), '10', 'connection errors are shown to pg_read_all_stats only');
-$n->sql('ALTER FUNCTION paxos.member_status() SECURITY DEFINER');
-is($n->sql($why, user => 'watcher') . $n->sql($why, user => 'nobody'), '10', 'also with the function of an older script');
 
 done_testing;

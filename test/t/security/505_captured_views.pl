@@ -41,7 +41,7 @@ $n->stop;
 $n->run_build(undef);
 $n->start;
 $c->await_leader;
-my $warnings = $n->try('ALTER EXTENSION paxos_ext UPDATE')->{err};
+my $warnings = $n->log_since(0);
 is(join(' ', sort $warnings =~ /WARNING:.*view (\S+) used/g), $views, 'the update names the views');
 is($n->sql($captured), '', 'afterwards none depends on those objects');
 

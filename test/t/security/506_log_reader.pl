@@ -54,10 +54,6 @@ like($n->sql($key, user => 'watcher'), qr/hidden/, 'privileges on columns do not
 $n->sql('GRANT SELECT ON person TO watcher');
 like($n->sql($key, user => 'watcher'), qr/secret/, 'SELECT on the table does');
 
-$n->sql('ALTER FUNCTION paxos.log_entries SECURITY DEFINER');
-is(seen_in_maintenance(), 'hidden', 'not even with the function as the script of 1.1 has it');
-is($n->sql('SELECT seen()'), 'secret', 'with which a superuser still sees the key');
-
 my ($other) = PaxosCluster->new(nodes => 2)->nodes;
 $other->sql($_) for 'CREATE SEQUENCE s', q{SELECT setval('s', 777200)}, 'SELECT paxos_replicate_database()';
 unlike($other->sql('SELECT description FROM paxos.log'), qr/\b777200\b/, 'a conversion does not show positions');

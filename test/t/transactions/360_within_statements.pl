@@ -10,10 +10,8 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 2, extension => 0);
+my $c = PaxosCluster->new(nodes => 2);
 my ($n, $other) = $c->nodes;
-$_->sql(q{CREATE EXTENSION paxos_ext VERSION '1.1'; CREATE ROLE node LOGIN IN ROLE paxos_peer}) for $c->nodes;
-$c->form;
 
 sub leaves
 {
@@ -33,7 +31,7 @@ CREATE FUNCTION ddl() RETURNS bool LANGUAGE sql AS $$SELECT public.run('CREATE T
 CREATE FUNCTION fire() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN PERFORM public.ddl(); RETURN NULL; END$$;
 END
 
-# ---- changes for which the capture trigger has not fired yet ----
+# ---- changes of a statement that is still running ----
 
 $n->sql(<<'END');
 SET paxos.ddl = 'all';
@@ -43,20 +41,15 @@ CREATE TRIGGER a AFTER DELETE ON watched FOR EACH ROW WHEN (run('INSERT INTO wat
 CREATE TRIGGER z AFTER UPDATE ON watched FOR EACH ROW EXECUTE FUNCTION fire();
 END
 
-sub check_pending_changes
-{
-	my ($script) = @_;
-	my $rows = sub { "SELECT string_agg(r::text, ' ' ORDER BY id) FROM $_[0] r" };
+my $rows = sub { "SELECT string_agg(r::text, ' ' ORDER BY id) FROM $_[0] r" };
 
-	$n->sql('TRUNCATE t, watched; INSERT INTO t VALUES (1, 1); INSERT INTO watched VALUES (1, 1)');
-	leaves(q{DELETE FROM t RETURNING run('INSERT INTO t VALUES (2, 1)'), ddl()},
-		$rows->('t'), '(2,1)', "script $script: a nested INSERT takes the value that the statement has freed");
-	leaves(q{BEGIN; INSERT INTO t VALUES (3, 2); UPDATE t SET u = u - 1 RETURNING ddl(); COMMIT},
-		$rows->('t'), '(2,0) (3,1)', "script $script: a row of an earlier statement takes it");
-	leaves('DELETE FROM watched', $rows->('watched'), '(2,1)', "script $script: DDL in a WHEN condition");
-	leaves('INSERT INTO watched VALUES (3, 3); UPDATE watched SET id = -id', $rows->('watched'), '(-3,3) (-2,1)', "script $script: DDL in an AFTER trigger");
-	return;
-}
+$n->sql('TRUNCATE t, watched; INSERT INTO t VALUES (1, 1); INSERT INTO watched VALUES (1, 1)');
+leaves(q{DELETE FROM t RETURNING run('INSERT INTO t VALUES (2, 1)'), ddl()},
+	$rows->('t'), '(2,1)', "a nested INSERT takes the value that the statement has freed");
+leaves(q{BEGIN; INSERT INTO t VALUES (3, 2); UPDATE t SET u = u - 1 RETURNING ddl(); COMMIT},
+	$rows->('t'), '(2,0) (3,1)', "a row of an earlier statement takes it");
+leaves('DELETE FROM watched', $rows->('watched'), '(2,1)', "DDL in a WHEN condition");
+leaves('INSERT INTO watched VALUES (3, 3); UPDATE watched SET id = -id', $rows->('watched'), '(-3,3) (-2,1)', "DDL in an AFTER trigger");
 
 # ---- TRUNCATE ----
 
@@ -102,21 +95,12 @@ sub check_truncate
 	return;
 }
 
-# ---- before and after the update of the script ----
-
-check_pending_changes('1.1');
-check_truncate('keyed', "the heap's handler");
+check_truncate('keyed', 'a primary key');
 
 $n->sql('CREATE TABLE rekeyed (id int PRIMARY KEY, k text, v int) USING paxos; INSERT INTO rekeyed VALUES (1)');
 leaves(q{BEGIN; UPDATE rekeyed SET k = 'a'; ALTER TABLE rekeyed DROP CONSTRAINT rekeyed_pkey; ALTER TABLE rekeyed ADD PRIMARY KEY (k);
-	UPDATE rekeyed SET v = 1 RETURNING ddl(); COMMIT}, 'TABLE rekeyed', '1|a|1', 'script 1.1: an old row version has no value in the new key');
+	UPDATE rekeyed SET v = 1 RETURNING ddl(); COMMIT}, 'TABLE rekeyed', '1|a|1', 'an old row version has no value in the new key');
 
-$n->sql('CREATE TABLE bag (u int UNIQUE) USING paxos');
-$n->fails('INSERT INTO bag VALUES (1), (2) RETURNING ddl()', '55006', qr/while a statement is changing table "bag"/,
-	'script 1.1: pending rows cannot be found without a primary key');
-
-$_->sql('ALTER EXTENSION paxos_ext UPDATE') for $c->nodes;
-check_pending_changes('1.2');
 $n->sql('CREATE TABLE audit (id int) USING paxos');
 check_truncate('audit', 'no primary key');
 

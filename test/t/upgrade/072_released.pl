@@ -179,10 +179,8 @@ for ([ '1.0', 2, $first, @STORED ], [ '1.1', 3, $released, @STORED, @STORED_1_1 
 	{
 		my $id = $n->id;
 		is($n->sql("SELECT count(*) FROM $PaxosCluster::OWN_ALARMS"), 0, "$release, node $id: no alarm");
-		is($n->sql("INSERT INTO ticket (hall, holder) SELECT id, 'of $id' FROM hall WHERE name = 'small' RETURNING holder"), "of $id", "$release, node $id: writes go on under the old script");
-		is($n->sql($COORDINATION), $coordination, "$release, node $id: locks, versions and changes under the old script") if defined $coordination;
-		$n->sql("ALTER EXTENSION paxos_ext UPDATE");
-		is($n->sql($COORDINATION), $coordination, "$release, node $id: and under the new one") if defined $coordination;
+		is($n->sql("INSERT INTO ticket (hall, holder) SELECT id, 'of $id' FROM hall WHERE name = 'small' RETURNING holder"), "of $id", "$release, node $id: writes go on");
+		is($n->sql($COORDINATION), $coordination, "$release, node $id: locks, versions and changes") if defined $coordination;
 	}
 	is($n[0]->sql($_), $new{$_}, "$release: the updated extension is a new one") for $OBJECTS, $CONFIG;
 	$_->poll_sql('SELECT protocol_version FROM paxos.status', $PaxosCluster::PROTOCOL) for @n;

@@ -21,12 +21,6 @@ SQL
 $c->await_equal;
 $new->restart_with(undef);
 
-# The node can still be downgraded, so it must store parts as the previous version reads them.
-my $open = $new->session;
-$open->query(q{BEGIN; INSERT INTO plain (v) SELECT md5(i::text) FROM generate_series(1, 10000) i; CREATE TABLE sends_the_rows (id int)});
-is($new->sql('SELECT max(length(command)) > 65536 FROM paxos.set_part'), 't', 'a large part is copied, and does not refer to the log');
-$open->query('ROLLBACK');
-
 for my $case ([ $new, 'from the previous version' ], [ $old, 'to the previous version' ])
 {
 	my ($receiver, $name) = @$case;

@@ -84,8 +84,7 @@ my $version = q{SELECT extversion FROM pg_extension WHERE extname = 'paxos_ext'}
 ctl_ok($n1, [qw(restart --no-update)], '--no-update');
 is($n1->sql($version), $PaxosCluster::PREVIOUS_EXTENSION, 'keeps the extension');
 follow_doctor($n2, qr/^node2: has version \S+ of the extension/, 'doctor has the command that upgrades a node');
-ctl_fails($n2, [qw(config set work_mem 9MB)], 1, qr/"node1" cannot share settings.*Finish the upgrade/s, 'no setting is shared meanwhile');
-is($n2->sql('SELECT count(*) FROM paxos.setting'), 0, 'or stored');
+ctl_ok($n2, [qw(config set work_mem 9MB)], 'a setting is shared meanwhile');
 for my $n ($n2, $n1, $n3)
 {
 	ctl_ok($n, ['restart'], "node $n->{number} is restarted");

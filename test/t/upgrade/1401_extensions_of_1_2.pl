@@ -23,14 +23,13 @@ $n2->sql(q{INSERT INTO unit (name) VALUES ('foot')});
 $n1->sql($_) for 'CREATE EXTENSION shed', 'CREATE SCHEMA IF NOT EXISTS shed';
 $c->await_equal;
 $c->restart_all_with($new);
-$_->sql('ALTER EXTENSION paxos_ext UPDATE') for $c->nodes;
 $_->poll_sql('SELECT protocol_version FROM paxos.status', $PaxosCluster::PROTOCOL) for $c->nodes;
 
 my $names = q{SELECT string_agg(name, ' ' ORDER BY name) FROM names};
 is($n3->sql($names), 'metre', 'the upgrade changes nothing');
 like($n1->try('ALTER ROLE app CONNECTION LIMIT 9', database => 'template1')->{err}, qr/WARNING: .*on this node only.*Version 1\.2/s,
 	'... but a statement about roles from another database warns');
-$n1->poll_sql(q{SELECT count(*) FROM paxos.alarms WHERE alarm = 'extension tables differ' AND detail ~ 'unit'}, 1);
+$n1->poll_sql(q{SELECT count(*) FROM paxos.alarms WHERE alarm = 'extension tables local' AND detail ~ 'unit'}, 1);
 
 $n1->sql('SELECT paxos_replicate_new_objects()');    # which must not keep the extension from being converted
 my $dry_run = $n1->try('SELECT * FROM paxos_conversion_obstacles()');
@@ -44,7 +43,7 @@ is($n3->sql(q{INSERT INTO unit (name) VALUES ('yard') RETURNING id}), 3, 'the se
 is($c->same_everywhere($names, 'the table is replicated'), 'inch metre yard', "... with the caller's rows");
 is($n2->sql(q{SELECT content ->> 'name' FROM unit_local}), 'foot', 'a row that only another node had is kept there');
 is($n3->sql(q{SELECT to_regclass('unit_local'), to_regclass('mine')}), '|', 'what was made local on purpose stays so');
-$n1->poll_sql(q{SELECT count(*) FROM paxos.alarms WHERE alarm = 'extension tables differ'}, 0);
+$n1->poll_sql(q{SELECT count(*) FROM paxos.alarms WHERE alarm = 'extension tables local'}, 0);
 $n1->sql('DROP TABLE mine');
 $n2->sql('DROP TABLE unit_local');
 same_dumps($c, 'afterwards');

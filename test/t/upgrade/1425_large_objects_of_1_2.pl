@@ -1,5 +1,4 @@
 # Large objects stay local in a database that version 1.2 has replicated, until paxos_replicate_database() is called again.
-# Until then it has no read leases either.
 use strict;
 use warnings;
 use PaxosCluster;
@@ -15,15 +14,10 @@ $c->restart_all_with(undef);
 $_->poll_sql('SELECT protocol_version FROM paxos.status', $PaxosCluster::PROTOCOL) for $c->nodes;
 
 $n1->sql(q{SELECT lo_put(1, 3, 'er')});
-$n1->sql('ALTER EXTENSION paxos_ext UPDATE');
 $n1->fails('SELECT lo_create(0)', '0A000', qr/Call paxos_replicate_database\(\) again/, 'creating one is still rejected');
-$n1->fails('SELECT paxos_replicate_database()', '55000', qr/ALTER EXTENSION/, 'the call needs the new script on all nodes');
-$n2->sql('ALTER EXTENSION paxos_ext UPDATE');
 is($n2->sql('SELECT count(*) FROM pg_largeobject'), 0, 'the upgrade replicates nothing');
-is($n1->sql('SHOW paxos.lease_reads'), 'off', '... and keeps the default of read leases');
 
 $n1->sql('SELECT paxos_replicate_database()');
 $n2->sql('SELECT lo_from_bytea(2, lo_get(1))');
 is($n1->sql(q{SELECT encode(lo_get(2), 'escape')}), 'older', 'the call replicates old objects, and new ones');
-is($n1->sql('SHOW paxos.lease_reads'), 'on', '... and turns read leases on');
 done_testing;

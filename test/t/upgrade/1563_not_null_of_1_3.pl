@@ -5,11 +5,11 @@ use PaxosCluster;
 use PaxosNotNull;
 use Test::More;
 
-my $previous = $ENV{PAXOS_PREVIOUS_BINDIR} or plan skip_all => 'no build of the previous version';
+my $release = $ENV{PAXOS_1_3_BINDIR} or die "PAXOS_1_3_BINDIR is not set (run scripts/test)\n";
 plan skip_all => 'needs PostgreSQL 18' if qx('$PaxosCluster::BINDIR/postgres' --version) =~ /\) 1[5-7]/;
 
-my $c = PaxosCluster->new(nodes => 3, builds => [ ($previous) x 3 ]);
-my ($n1, $n2, $n3) = $c->nodes;
+my $c = PaxosCluster->new(nodes => 3, builds => [ ($release) x 3 ]);
+my ($n1, undef, $n3) = $c->nodes;
 $n1->sql(<<'SQL');
 CREATE TABLE item (price int NOT NULL, note text);
 ALTER TABLE item RENAME price TO old_price;
@@ -19,24 +19,11 @@ SELECT paxos_replicate_database();
 SQL
 $c->await_equal;
 
-sub upgrade
-{
-	my ($node) = @_;
-	$node->restart_with(undef);
-	$node->sql('ALTER EXTENSION paxos_ext UPDATE');
-	$c->await_followers;
-	return;
-}
-
-upgrade($n1);
-$n1->fails($_, '55000', qr/needs paxos_ext 1\.4 on all members/, "beside version 1.3: $_")
-  for 'ALTER TABLE item DROP CONSTRAINT item_price_not_null', 'ALTER TABLE item ADD NOT NULL note NOT VALID';
+$c->restart_all_with(undef);
 $n1->sql($_) for 'ALTER TABLE item ALTER note SET NOT NULL', 'CREATE TABLE new (id serial CONSTRAINT numbered NOT NULL)';
-
-upgrade($_) for $n2, $n3;
-$n1->poll_sql('SELECT protocol_version > 5 FROM paxos.status');
 $n1->sql('ALTER TABLE item DROP CONSTRAINT item_price_not_null');
-$n3->poll_sql(q{SELECT detail ~ ': public.person$' FROM paxos.alarms WHERE alarm = 'constraints differ'});
+my $alarm = q{SELECT substring(detail, '\S*$') FROM paxos.alarms WHERE alarm = 'constraints unchecked'};
+ok($n3->poll_sql($alarm, 'public.person'), 'an alarm names the table that no DDL has made equal');
 $n1->sql('SELECT paxos_replicate_not_null()');
 $c->await_equal;
 is_deeply(
@@ -47,4 +34,5 @@ is_deeply(
 		'person named NOT NULL name NO INHERIT local'
 	],
 	'after the repair: node ' . $_->id) for $c->nodes;
+ok($_->poll_sql($alarm, ''), 'the alarm ends on node ' . $_->id) for $c->nodes;
 done_testing;

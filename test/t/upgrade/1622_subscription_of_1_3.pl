@@ -1,13 +1,13 @@
-# A subscription of version 1.3 runs through a rolling upgrade, and then becomes part of the cluster.
+# A subscription of version 1.3 goes on after an upgrade, and then becomes part of the cluster.
 use strict;
 use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $previous = $ENV{PAXOS_PREVIOUS_BINDIR} or plan skip_all => 'no build of the previous version';
+my $release = $ENV{PAXOS_1_3_BINDIR} or die "PAXOS_1_3_BINDIR is not set (run scripts/test)\n";
 my $old = PaxosCluster->new(nodes => 1, extension => 0, conf => "wal_level = logical\nshared_preload_libraries = ''")->node(1);
-my $c = PaxosCluster->new(nodes => 3, builds => [ ($previous) x 3 ], conf => 'wal_retrieve_retry_interval = 200ms');
-my ($n1, $n2, $n3) = $c->nodes;
+my $c = PaxosCluster->new(nodes => 3, builds => [ ($release) x 3 ], conf => 'wal_retrieve_retry_interval = 200ms');
+my ($n1, $n2) = $c->nodes;
 
 $n1->sql('SELECT paxos_replicate_database()');
 $_->sql('CREATE TABLE event (n int)') for $old, $n1;
@@ -22,21 +22,9 @@ sub goes_on
 	return $n2->poll_sql("SELECT count(*) > $rows FROM event");
 }
 
-sub upgrade
-{
-	my ($node) = @_;
-	$node->restart_with(undef);
-	$node->sql('ALTER EXTENSION paxos_ext UPDATE');
-	$c->await_followers;
-	return ok(goes_on(), 'it runs after the upgrade of node ' . $node->id);
-}
-
-upgrade($n1);
-like(
-	$n1->try(q{CREATE SUBSCRIPTION t CONNECTION '' PUBLICATION p WITH (connect = false, slot_name = NONE); DROP SUBSCRIPTION t})->{err},
-	qr/"t" exists on this node only.*version 1\.4/s, 'beside version 1.3, a new one is local');
-upgrade($_) for $n2, $n3;
-$n1->poll_sql('SELECT protocol_version > 5 FROM paxos.status');
+goes_on();
+$c->restart_all_with(undef);
+ok(goes_on(), 'it runs after the upgrade');
 is($n2->sql('SELECT count(*) FROM pg_subscription'), 0, 'it stays local');
 $n1->sql('SELECT paxos_replicate_database()');
 is($n2->sql_after_barrier('SELECT subname, (SELECT count(*) FROM paxos.logical_progress) FROM pg_subscription'), 's|0', 'until the call is repeated');

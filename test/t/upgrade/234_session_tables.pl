@@ -1,10 +1,8 @@
-# The tables of sessions on nodes that come, go, load a copy, or lack the script that makes them.
+# The tables of sessions on nodes that come, go, or load a copy, in a cluster that 1.0 has formed without them.
 #
 # Fails without each of these:
 #	a snapshot has the rows of these tables, and how often their definitions were changed
 #	paxos_leave_cluster() clears them and leaves them there
-#	the first session asks the members for their script (begin_command)
-#	a learner without the tables waits at the slot (paxos_table_relid)
 # Takes long.
 use strict;
 use warnings;
@@ -15,22 +13,9 @@ my $first = $ENV{PAXOS_FIRST_BINDIR} or die "PAXOS_FIRST_BINDIR is not set (run 
 my $c = PaxosCluster->new(nodes => 3, prepare => sub { $_[0]->run_build($first) });
 my ($n1, $n2, $n3) = $c->nodes;
 
-# ---- one has the library, and the script of 1.0 --------------------------------------------
 $n1->sql('CREATE TABLE t (id int PRIMARY KEY) USING paxos; INSERT INTO t VALUES (1)');
 $c->restart_all_with(undef);
-$_->sql('ALTER EXTENSION paxos_ext UPDATE') for $n1, $n2;
-$n1->poll_sql('SELECT protocol_version FROM paxos.status', $PaxosCluster::PROTOCOL);
-$n1->fails('SELECT paxos_session()', '55000', qr/paxos_ext/, 'the first session waits until all have the script');
-$n3->stop;
 my $id = $n1->sql("SELECT paxos_session_open('1 day')");
-like($id, qr/^\d+$/, 'a member that is away cannot be asked');
-$n3->start;
-$n3->poll_sql("SELECT count(*) FROM paxos.alarms WHERE alarm = 'stuck' AND detail ~ 'tables of sessions'", 1);
-pass('it waits at the slot, and says for what');
-$n3->sql('ALTER EXTENSION paxos_ext UPDATE');
-$n3->poll_sql("SELECT count(*) FROM paxos.session WHERE id = $id", 1);
-$n3->poll_sql('SELECT count(*) FROM paxos.alarms', 0);
-pass('and goes on when it has them');
 
 # ---- a copy ------------------------------------------------------------------------------------
 $n1->sql('CREATE TABLE w (s bigint PRIMARY KEY REFERENCES paxos.session ON DELETE CASCADE) USING paxos');

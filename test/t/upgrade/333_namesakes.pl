@@ -16,7 +16,16 @@ CREATE TYPE paxos.transfer AS RANGE (subtype = int);
 CREATE TABLE paxos.notes ();
 CREATE FUNCTION paxos.harmless() RETURNS int RETURN 1;
 SQL
-$node->restart_with(undef);
+$node->sql('CREATE TABLE t (id int PRIMARY KEY) USING paxos; INSERT INTO t VALUES (1); CREATE TABLE own (id int)');
+$node->stop;
+$node->run_build(undef);
+$node->start;
+
+# The update at the start fails, and is tried again until it succeeds.
+ok(PaxosCluster::poll('the reason', sub { $node->log_since(0) =~ /DETAIL: .*function paxos.setval/ }), 'the log says why');
+$node->fails($_, '55000', qr/version 1\.1 of extension "paxos_ext" is too old.*ALTER EXTENSION/s, "meanwhile: $_")
+  for 'TABLE t', 'INSERT INTO t VALUES (2)', 'BEGIN; UPDATE t SET id = 2', 'DROP TABLE t', q{SELECT paxos_kv_put('a', '1')}, 'SELECT pg_advisory_lock(1)', 'TABLE paxos.log';
+is($node->sql('INSERT INTO own VALUES (1); TABLE own'), 1, 'a local table works');
 
 my $update = 'ALTER EXTENSION paxos_ext UPDATE';
 $node->fails($update, '55000', qr/: function paxos.setval\(text,integer,text\), type paxos.snapshot_read,/, 'the update names them');
@@ -24,7 +33,8 @@ $node->sql('ALTER FUNCTION paxos.setval(text, int, text) SET SCHEMA public; DROP
 $node->sql('ALTER TYPE paxos.transfer SET SCHEMA public');
 $node->fails($update, '55000', qr/: function paxos.transfer/, '... and the constructors that a range type leaves behind');
 $node->sql('DROP TYPE public.transfer');
-is($node->try($update)->{err}, '', 'it succeeds when they are gone');
+$c->await_leader;
+is($node->sql('TABLE t'), 1, 'the node starts by itself when they are gone');
 is($node->sql('SELECT paxos.harmless()'), 1, 'an object with another name stays');
 
 my $locker = $node->session(user => 'app');
@@ -35,9 +45,6 @@ $node->fails(q{SET lock_timeout = '2s'; TABLE paxos.notes}, '55P03', qr/lock tim
 my $with_paxos = q{CREATE EXTENSION paxos_ext VERSION '1.0'; SET default_table_access_method = paxos; ALTER EXTENSION paxos_ext UPDATE TO '1.1'};
 my $methods = q{SELECT DISTINCT amname FROM pg_class c JOIN pg_am a ON a.oid = relam WHERE c.oid IN ('paxos.change'::regclass, 'paxos.recorded'::regclass)};
 is($node->sql("$with_paxos; $methods"), 'paxos', 'version 1.1 gives internal tables the default access method');
-$node->stop;
-$node->run_build(undef);
-$node->start;
 
 # As if the target schema had been exchanged while the script ran.
 $node->sql(<<'SQL');
@@ -46,8 +53,11 @@ CREATE FUNCTION captured() RETURNS bigint RETURN 1;
 ALTER FUNCTION captured OWNER TO app;
 UPDATE pg_depend SET refobjid = 'captured'::regproc WHERE refobjid = 'paxos_position'::regproc AND classid = 'pg_attrdef'::regclass;
 SQL
+$node->stop;
+$node->run_build(undef);
+$node->start;
 $node->fails($update, '55000', qr/They use function public.captured/, "a default that uses an ordinary role's function stops the update");
 $node->sql(q{UPDATE pg_depend SET refobjid = 'paxos_position'::regproc WHERE refobjid = 'captured'::regproc});
-is($node->sql("$update; $methods"), 'heap', 'the update repairs the access method');
+ok($node->poll_sql($methods, 'heap'), 'the update repairs the access method');
 is($node->sql("DROP EXTENSION paxos_ext; $with_paxos; $methods"), 'heap', '... which the library now chooses itself');
 done_testing;

@@ -1,5 +1,5 @@
 # A cluster of 1.1 that is stuck at a deeply nested JSON value comes free when its libraries are
-# upgraded, before ALTER EXTENSION.
+# upgraded.
 use strict;
 use warnings;
 use PaxosCluster;
@@ -32,12 +32,9 @@ $n2->finish_sql($later);
 $n1->poll_sql("SELECT stuck_why LIKE 'waiting for node 3 to%' FROM paxos.status");
 pass('nothing is decided while a member is down');
 
-is($n1->try('ALTER EXTENSION paxos_ext UPDATE')->{err}, '', 'a stuck node can update its script');
-
 $n3->run_build(undef);
 $n3->start;
 await_free(@all);
-is($n3->sql("SELECT extversion FROM pg_extension WHERE extname = 'paxos_ext'"), '1.1', 'free with the script of 1.1');
 is($c->same_everywhere('SELECT doc IS NULL FROM t', 'the tables are equal'), 't', 'the command has failed');
 is($n3->sql("SELECT outcome FROM paxos_outcome('$id')"), 'applied', 'the one after it has not');
 is($n2->sql("INSERT INTO t VALUES (2) RETURNING id"), 2, 'writes go on');

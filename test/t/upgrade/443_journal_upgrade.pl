@@ -1,10 +1,8 @@
-# The journal that version 1.1 has left is read by this build.  Until ALTER EXTENSION the node uses none, so it can lose
-# nothing with the file.
+# The journal that version 1.1 has left is read by this build.
 #
 # Fails without each of these:
 #	format 1 is read ("what only the journal of 1.1 had")
 #	an incomplete last record of format 1 keeps its slots ("counts as damaged")
-#	no file is created without paxos.journal_file ("there is no journal")
 use strict;
 use warnings;
 use PaxosCluster;
@@ -51,11 +49,6 @@ for my $case (
 write_file($file, $good);
 $_->start for $x, $away;
 is($away->sql_after_barrier('SELECT count(*) FROM t'), rows_inserted, 'what only the journal of 1.1 had is not lost');
-PaxosCluster::poll('the file is removed', sub { !-e $file });
-
-# ---- before ALTER EXTENSION ----
-$away->sql(insert());
-ok(!-e $file, 'there is no journal before ALTER EXTENSION');
 $c->stop_all;
 
 # ---- a damaged last record of 1.1 ----
@@ -71,9 +64,8 @@ $_->start for $away, $leader;
 $x->sql('SELECT paxos_barrier()');
 is($c->same_everywhere('SELECT count(*) FROM t', 'and is fetched'), rows_inserted, 'no row is lost');
 
-# ---- after it ----
-$x->sql('ALTER EXTENSION paxos_ext UPDATE');
-PaxosCluster::poll('a write goes to the journal without another restart', sub {
+# ---- the new format ----
+PaxosCluster::poll('a write goes to the journal', sub {
 	$x->sql(insert());
 	return in_journal($x) > 0;
 });

@@ -86,7 +86,7 @@ my $words = q{SELECT string_agg(concat(w, x), ' ' ORDER BY id) FROM word};
 is($c->same_everywhere($words, 'generated values are equal'), 'aX2 x1 bbx3', '... and computed by the extension');
 
 PaxosSchema::resync($c, $n2);
-is(PaxosSchema::differences($n2, [$n1]), '', 'a snapshot under the old script brings the schema');
+is(PaxosSchema::differences($n2, [$n1]), '', 'a snapshot brings the schema');
 is($c->same_everywhere($words, '... and the rows'), 'aX2 x1 bbx3', '... with their generated values');
 is($n2->sql('INSERT INTO ship DEFAULT VALUES RETURNING id > 3169, no < -3169'), 't|t', 'the sequences continue after the rows');
 

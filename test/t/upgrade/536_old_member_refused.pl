@@ -1,12 +1,13 @@
-# A member that still runs release 1.2 takes no part, and both sides say why.  It loses nothing when it is upgraded.
+# A member that still runs release 1.3 takes no part, and both sides say why.  It loses nothing when it is upgraded.
 #
 # Fails without: the greeting of an older member is refused (acceptor/greeting.c).
 use strict;
 use warnings;
 use PaxosCluster;
+use PaxosCtl;
 use Test::More;
 
-my $release = $ENV{PAXOS_1_2_BINDIR} or die "PAXOS_1_2_BINDIR is not set (run scripts/test)\n";
+my $release = $ENV{PAXOS_1_3_BINDIR} or die "PAXOS_1_3_BINDIR is not set (run scripts/test)\n";
 my $c = PaxosCluster->new(nodes => 3, builds => [ ($release) x 3 ]);
 my ($n1, $n2, $old) = $c->nodes;
 $n1->sql('CREATE TABLE t (id int PRIMARY KEY) USING paxos');
@@ -14,16 +15,17 @@ $c->await_equal;
 my $error = 'SELECT last_error FROM paxos.members WHERE node_id =';
 
 # ---- a rolling upgrade by mistake ----
+ctl_fails($n1, ['restart'], 1, qr/before 1\.4.*Stop all servers/s, 'paxosctl does not begin one');
 $n1->stop;
 $n1->run_build(undef);
 $n1->start;
 ok($n1->poll_sql("SELECT ($error 3) ~ '^incompatible versions of paxos_ext, upgrade the node with the older one'"),
 	'the new node says what to do');
-ok($old->poll_sql("SELECT ($error 1) ~ 'protocol version 4, but this node supports versions 5 to 6'"), 'the old one is refused');
+ok($old->poll_sql("SELECT ($error 1) ~ 'protocol version 5, but this node supports versions 6 to 7'"), 'the old one is refused');
 like($n1->log_since(0), qr/HINT:  Install a newer version of paxos_ext on the peer/, '... with a hint');
 ok($n1->poll_sql(q{SELECT count(*) > 0 FROM paxos.alarms WHERE alarm = 'member unreachable' AND hint ~ 'last_error'}),
 	'an alarm points to the error');
-$n1->fails('BEGIN; SELECT paxos.snapshot_open(cluster_id, 4, 3) FROM paxos.status', '0A000', qr/protocol version 4/,
+$n1->fails('BEGIN; SELECT paxos.snapshot_open(cluster_id, 5, 3) FROM paxos.status', '0A000', qr/protocol version 5/,
 	'it gets no snapshot either');
 $old->poll_sql('SELECT leader IN (2, 3) FROM paxos.status');
 $old->sql('INSERT INTO t VALUES (1)');

@@ -14,7 +14,6 @@ $new->sql('ALTER EXTENSION paxos_ext UPDATE');
 is($new->sql('SELECT name, state, extension_version, protocol_speaks, alarms FROM paxos.cluster'),
 	"node1|member|$PaxosCluster::EXTENSION|$PaxosCluster::PROTOCOL|{}\nnode2|member|$PaxosCluster::PREVIOUS_EXTENSION|@{[ $PaxosCluster::PROTOCOL - 1 ]}|{}",
 	'each member with its versions');
-like($new->try('TABLE paxos.stat_activity')->{err}, qr/WARNING: .*"node2" are not shown.*not updated/s, 'its sessions are missing, with a warning');
 
 $old->conf('paxos.allow_fsync_off = off');
 $old->restart;

@@ -74,12 +74,6 @@ check_on(const Member *member)
 {
 	PGresult *checked;
 
-	if (shared_settings(member->conn) == NULL)
-		fail(EXIT_ERROR,
-			 format("It has version %s of the extension.",
-					field(member->status, 0, "extension_version")),
-			 "Finish the upgrade first, or use ALTER SYSTEM on each server.",
-			 "member \"%s\" cannot share settings", member->name);
 	checked = try_query(member->conn, "SELECT paxos.check_setting($1, $2) AS name",
 						PARAMETERS(name, value));
 	if (!succeeded(checked))

@@ -81,10 +81,7 @@ shared_settings(PGconn *conn)
 {
 	PGresult *rows;
 
-	if (conn == NULL ||
-		field(try_query(conn, "SELECT to_regprocedure('paxos.shared_settings()') AS function",
-						NO_PARAMETERS),
-			  0, "function") == NULL)
+	if (conn == NULL)
 		return NULL;
 	rows = try_query(conn, "SELECT * FROM paxos.shared_settings() ORDER BY lower(name)",
 					 NO_PARAMETERS);

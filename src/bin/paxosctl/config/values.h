@@ -20,7 +20,7 @@ extern Value value_on(const Member *member, const char *name);
 /* The names of the settings that wait for a restart, with commas; NULL if there is none. */
 extern const char *pending_settings(PGconn *conn, const char *only_name);
 
-/* The rows of paxos.shared_settings(); NULL if the extension is older than that function. */
+/* The rows of paxos.shared_settings(); NULL if they cannot be read. */
 extern PGresult *shared_settings(PGconn *conn);
 
 /* The row with that name, or -1. */

@@ -89,9 +89,7 @@ convert_databases_of_scripts(void)
 void
 replicate_initial_databases(void)
 {
-	/* An image of version 1.3 may have created the extension. */
-	if (max_databases(server.conn) == 0 ||
-		query_value(server.conn, "SELECT to_regclass('paxos.databases')", NO_PARAMETERS) == NULL)
+	if (max_databases(server.conn) == 0)
 	{
 		execute(server.conn, "SELECT paxos.replicate_database()");
 		return;

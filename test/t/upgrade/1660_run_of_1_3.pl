@@ -1,5 +1,5 @@
-# "paxosctl run" of the previous release has taken a byte order mark and CRs for parts of the secret, the names and the password.
-# Its cluster is upgraded node by node, gets a new volume, and stays the same when the files are saved again.
+# "paxosctl run" of release 1.3 has taken a byte order mark and CRs for parts of the secret, the names and the password.
+# Its cluster is upgraded, gets a new volume, and stays the same when the files are saved again.
 use strict;
 use warnings;
 use File::Path qw(remove_tree);
@@ -9,7 +9,7 @@ use PaxosCtl;
 use PaxosRun;
 use Test::More;
 
-my $previous = $ENV{PAXOS_PREVIOUS_BINDIR} or die "PAXOS_PREVIOUS_BINDIR is not set (run scripts/test)\n";
+my $release = $ENV{PAXOS_1_3_BINDIR} or die "PAXOS_1_3_BINDIR is not set (run scripts/test)\n";
 my $dir = tempdir('run-XXXXXX', DIR => $ENV{PAXOS_WORK});
 my $mark = "\xef\xbb\xbf";
 
@@ -45,20 +45,16 @@ sub all_write
 	return is(join('', map({ sql($_, 'INSERT INTO t DEFAULT VALUES') } @nodes), sql($n3, 'SELECT count(*) FROM t')), $rows, $name);
 }
 
-$_->{program} = "$previous/paxosctl" for @nodes;
+$_->{program} = "$release/paxosctl" for @nodes;
 run($_) for @nodes;
 await_ready(@nodes);
 is(sql($n1, q{CREATE TABLE t (id uuid PRIMARY KEY DEFAULT gen_random_uuid()); CREATE ROLE web LOGIN PASSWORD 'web'; GRANT ALL ON t TO web},
-	"${mark}shop", "$mark$text{password}"), '', 'the previous release has put the mark into both names and the password');
+	"${mark}shop", "$mark$text{password}"), '', 'release 1.3 has put the mark into both names and the password');
 
-for my $n (@nodes)
-{
-	stop($n);
-	$n->{program} = 'paxosctl';
-	run($n);
-	all_write('a node is upgraded, and stays in its cluster');
-}
-says($_, qr/the extension has been updated/, 'the old superuser can log in') for @nodes;
+stop($_, 'INT') for @nodes;
+$_->{program} = 'paxosctl' for @nodes;
+run($_) for @nodes;
+all_write('the nodes are upgraded, and stay in their cluster');
 
 stop($n1, 'INT');
 remove_tree("$n1->{dir}/data");
