@@ -73,38 +73,25 @@ is($c->same_everywhere("SELECT count(*) FROM paxos.objects WHERE identity = 's'"
 $holder->close;
 
 # ---- rights that end between trial and slot ------------------------------------------------
-sub while_learners_stand
+# Without cluster-wide locks, a change can overtake alice's statement.  Returns her answer.
+my $alice = $n2->session;
+$alice->query("SET ROLE alice; ${all}SET paxos.row_locks = local; SET paxos.read_consistency = local");
+sub decided_after
 {
-	my @statements = @_;
-	my @pids = map { $_->worker_pid('learner') } @n;
-	my @running;
-	PaxosCluster::stand_still(@pids);
-	for my $s (@statements)
-	{
-		my ($node, $sql) = @$s;
-		my $before = $node->sql("SELECT chosen FROM paxos.status");
-		push @running, $node->start_sql($sql);
-		$node->await_commands($before);
-	}
-	kill 'CONT', @pids;
-	return map { $statements[$_][0]->finish_sql($running[$_]) } 0 .. $#running;
+	my ($statement, $change) = @_;
+	$c->await_equal;
+	return $n2->overtaken($alice, $statement, sub { $n1->sql($change) });
 }
 $n1->sql("${all}CREATE SCHEMA r");
 $n1->sql("GRANT CREATE, USAGE ON SCHEMA r TO alice");
 $n1->sql("SET ROLE alice; ${all}CREATE FUNCTION r.f() RETURNS int LANGUAGE sql AS 'SELECT 1'");
 $c->same_everywhere("SELECT count(*) FROM paxos.objects", 'objects');
-my @r = while_learners_stand([$n1, "ALTER FUNCTION r.f() OWNER TO bob"],
-	[$n1, "SET ROLE alice; CREATE OR REPLACE FUNCTION r.f() RETURNS int LANGUAGE sql AS 'SELECT 2'"]);
-ok($r[0]{ok}, 'OWNER TO');
-is($r[1]{sqlstate}, '42501', 'who has lost it meanwhile is told so') or diag($r[1]{err});
-@r = while_learners_stand([$n1, "REVOKE CREATE ON SCHEMA r FROM alice"],
-	[$n1, "SET ROLE alice; ${all}CREATE TYPE r.t AS ENUM ('a')"]);
-is($r[1]{sqlstate}, '42501', 'so who may not create in the schema any more') or diag($r[1]{err});
+like(decided_after("CREATE OR REPLACE FUNCTION r.f() RETURNS int LANGUAGE sql AS 'SELECT 2'", 'ALTER FUNCTION r.f() OWNER TO bob'),
+	qr/42501/, 'who has lost a function meanwhile is told so');
+like(decided_after("CREATE TYPE r.t AS ENUM ('a')", 'REVOKE CREATE ON SCHEMA r FROM alice'), qr/42501/, 'so who may not create in the schema any more');
 $n1->sql("CREATE TABLE g (id int PRIMARY KEY) USING paxos; GRANT SELECT ON g TO alice WITH GRANT OPTION");
-$c->await_equal;
-@r = while_learners_stand([$n1, "REVOKE ALL ON g FROM alice"], [$n1, "SET ROLE alice; GRANT SELECT ON g TO bob"]);
-ok($r[0]{ok}, 'a grant option is revoked');
-is($r[1]{sqlstate}, '42501', 'and who has lost it meanwhile holds up nobody') or diag($r[1]{err});
+like(decided_after('GRANT SELECT ON g TO bob', 'REVOKE ALL ON g FROM alice'), qr/42501/, 'and who has lost a grant option holds up nobody');
+$alice->close;
 $c->same_everywhere("SELECT relacl FROM pg_class WHERE relname = 'g'", 'privileges are the same');
 $c->await_equal;
 

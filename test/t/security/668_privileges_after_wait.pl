@@ -44,7 +44,9 @@ for my $mode ('SET paxos.row_locks = local; BEGIN', 'SET paxos.row_locks = clust
 	like(delayed('TABLE t', "$mode; ALTER TABLE t OWNER TO app", 'REVOKE owners FROM app'), qr/42501/, "a local membership counts: $mode");
 }
 $n->sql('GRANT owners TO app');
-like(delayed(q{SELECT nextval('t_id_seq')}, 'BEGIN; ALTER SEQUENCE t_id_seq CACHE 5', 'REVOKE owners FROM app'), qr/42501/, 'also for a sequence');
+like(delayed('INSERT INTO t DEFAULT VALUES', 'BEGIN; ALTER SEQUENCE t_id_seq CACHE 5', 'REVOKE owners FROM app'), qr/42501/, 'also for a sequence');
+$n->sql(q{GRANT owners TO app; SELECT paxos_set_sequence_mode('t_id_seq', 'interleaved')});
+like(delayed(q{SELECT nextval('t_id_seq')}, 'BEGIN; ALTER SEQUENCE t_id_seq CACHE 5', 'REVOKE owners FROM app'), qr/42501/, 'and an interleaved one');
 $n->sql('GRANT owners TO app; GRANT CREATE ON SCHEMA public TO owners');
 like(delayed('LOCK t IN SHARE MODE', 'CREATE INDEX CONCURRENTLY ON t (id)', 'REVOKE owners FROM app'), qr/42501.*must be owner/, 'and for a concurrent build');
 
