@@ -39,9 +39,12 @@ is($leader->sql('SELECT count(*) FROM t'), 5, "... or of the keeper's write set"
 kill 'CONT', $keepers[1];
 
 my $large = q{INSERT INTO t VALUES (0, repeat('x', 900000))};
-$n->fails("SET paxos.statement_timeout = 100; $large", '53400', qr/queue of the replicated log is full/, 'the wait for room ends');
+
+# With cluster-wide locks, a session waits for the learner of a node that is fit.
+my $impatient = 'SET paxos.row_locks = local; SET paxos.statement_timeout = 100';
+$n->fails("$impatient; $large", '53400', qr/queue of the replicated log is full/, 'the wait for room ends');
 $n->fails("SET statement_timeout = 500; $large", '57014', qr/statement timeout/, '... and can be canceled');
-$n->fails('SET paxos.statement_timeout = 100; DELETE FROM t WHERE id = 0', '57P03', qr/still applying earlier commands/, 'a small write does not overtake');
+$n->fails("$impatient; DELETE FROM t WHERE id = 0", '57P03', qr/still applying earlier commands/, 'a small write does not overtake');
 kill 'CONT', $learner;
 is($holder->answer, '', 'the lock is granted');
 is(join('', map { $n->finish_sql($_)->{err} } @writers), '', 'all writes succeed, although they exceed paxos.queue_memory');

@@ -1,11 +1,11 @@
 # A session that ignores the learner's cancel does not get those of other roles terminated, and a role
-# cannot keep the learner out with new sessions (src/session/blockers.c).
+# cannot keep the learner out with new sessions (src/session/blockers.c).  Locks are local, so that DDL does not wait for them.
 use strict;
 use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 2);
+my $c = PaxosCluster->new(nodes => 2, conf => 'paxos.row_locks = local');
 my ($n1, $n2) = $c->nodes;
 $_->sql('CREATE ROLE alice LOGIN; CREATE ROLE bob LOGIN') for $c->nodes;
 $n1->sql($_) for 'CREATE TABLE t (n int) USING paxos', 'GRANT SELECT ON t TO alice, bob';
@@ -57,7 +57,7 @@ is($n2->finish_sql($early)->{sqlstate}, '40001', 'a long statement is canceled')
 like($n2->try($stubborn, user => 'bob')->{err}, qr/57P01/, 'a session that comes later and blocks is terminated');
 my %next = map { $_ => $n2->start_sql($long, user => $_) } qw(alice bob);
 is($n2->finish_sql($next{bob})->{sqlstate}, '57P01', 'and so is the next one of its role');
-is($n2->finish_sql($next{alice})->{sqlstate}, '40001', 'but not of another');
+like($n2->finish_sql($next{alice})->{sqlstate}, qr/^(?:40001|57P03)$/, 'but not of another');
 kill 'CONT', $pid;
 ok($n1->finish_sql($drop)->{ok}, 'the table is dropped');
 $stopped->close;

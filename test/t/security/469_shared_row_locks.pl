@@ -1,10 +1,11 @@
 # Overlapping transactions that share a row lock do not keep the learner from the row (src/session/row_priority.c).
+# Locks are local, so that the writer does not wait for them.
 use strict;
 use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 2, conf => "paxos.yield_timeout = 1min\npaxos.read_consistency = local\n");
+my $c = PaxosCluster->new(nodes => 2, conf => "paxos.yield_timeout = 1min\npaxos.read_consistency = local\npaxos.row_locks = local\n");
 my ($n1, $n2) = $c->nodes;
 $n1->sql($_) for 'CREATE TABLE t (id int PRIMARY KEY, n int) USING paxos', 'INSERT INTO t VALUES (1, 0), (2, 0)';
 $c->await_equal;

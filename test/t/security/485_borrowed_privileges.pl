@@ -1,11 +1,12 @@
 # An ordinary role gains nothing by adding its objects to an extension that it owns, by naming
 # another role's sequence in a default, or by settings that make a session look like a restore.
+# The sequences are interleaved, because only those follow the rows.
 use strict;
 use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 2, conf => "paxos.statement_timeout = 20s\n");
+my $c = PaxosCluster->new(nodes => 2, conf => "paxos.statement_timeout = 20s\npaxos.sequences = interleaved\n");
 $c->await_followers;
 my ($n1, $n2) = $c->nodes;
 my %app = (user => 'app');

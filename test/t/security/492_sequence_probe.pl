@@ -1,4 +1,4 @@
-# While a dump is restored, setval() moves on past the rows that the sequence is about to run into
+# While a dump is restored, setval() moves on past the rows that an interleaved sequence is about to run into
 # (src/sequences/follow.c).  Any role can make its session look like a restore, and must not
 # learn in that way which numbers are in a table that it cannot read.
 use strict;
@@ -6,7 +6,7 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 1);
+my $c = PaxosCluster->new(nodes => 1, conf => 'paxos.sequences = interleaved');
 my $n = $c->node(1);
 
 $n->sql(<<'END');

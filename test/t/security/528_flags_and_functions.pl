@@ -47,12 +47,12 @@ SELECT pg_temp.in_trial($$SELECT paxos.setval('fresh_id_seq', 5, true); CREATE T
 ROLLBACK
 END
 
-my $set_mode = q{paxos_set_sequence_mode('own_id_seq', 'ordered')};
+my $set_mode = q{paxos_set_sequence_mode('own_id_seq', 'interleaved')};
 like($app->query("DO \$\$ BEGIN PERFORM $set_mode; RAISE 'undo'; EXCEPTION WHEN raise_exception THEN END \$\$"),
 	qr/ERROR:  25001/, 'the mode of a sequence cannot be changed in a subtransaction');
-is($n->sql_after_barrier(q{SELECT paxos_sequence_mode('own_id_seq')}), 'interleaved', 'it is unchanged');
+is($n->sql_after_barrier(q{SELECT paxos_sequence_mode('own_id_seq')}), 'ordered', 'it is unchanged');
 $app->query("SELECT $set_mode");
-is($n->sql_after_barrier(q{SELECT paxos_sequence_mode('own_id_seq')}), 'ordered', 'it can in an autocommit statement');
+is($n->sql_after_barrier(q{SELECT paxos_sequence_mode('own_id_seq')}), 'interleaved', 'it can in an autocommit statement');
 
 # COPY evaluates the immutable part of a default at once.
 $app->query(<<'END');

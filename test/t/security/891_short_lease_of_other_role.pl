@@ -35,9 +35,9 @@ keeps_lock('a slow network', 1000, sub { });
 # The learner waits for a session that holds a row and cannot react.
 my $blocker = $leader->session;
 keeps_lock('a busy learner', 1800, sub {
-	$blocker->query('BEGIN; UPDATE t SET n = 1 WHERE id = 1');
+	$blocker->query('SET paxos.row_locks = local; BEGIN; UPDATE t SET n = 1 WHERE id = 1');
 	PaxosCluster::stand_still($blocker->{pid});
-	$follower->sql('UPDATE t SET n = 2 WHERE id = 1');
+	$follower->sql('SET paxos.row_locks = local; UPDATE t SET n = 2 WHERE id = 1');
 });
 kill 'CONT', $blocker->{pid};
 done_testing;

@@ -19,6 +19,7 @@ $node->poll_sql('SHOW synchronous_standby_names', 'nobody');
 
 my ($writer, $holder) = map { $node->session(user => $_) } qw(app bank);
 $writer->query('SET synchronous_commit = local');
+$holder->query('SET paxos.notify = off');    # or it would wait for the log, too
 my $waits = "SELECT count(*) FROM pg_stat_activity WHERE pid = $holder->{pid} AND wait_event = 'SyncRep'";
 $writer->query('BEGIN; INSERT INTO t VALUES (0); COMMIT');    # the first one waits for the learner
 my $applied = $node->sql('SELECT applied FROM paxos.status');
