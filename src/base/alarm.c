@@ -101,6 +101,9 @@ static const struct
 	[PAXOS_ALARM_NOT_NULL] =
 		{"constraints unchecked",
 		 "Call paxos_replicate_not_null() on the node whose constraint names all nodes are to have.  If a column is NOT NULL on some nodes only, run SET NOT NULL or DROP NOT NULL for it first."},
+	[PAXOS_ALARM_TRIGGER_FUNCTIONS] =
+		{"trigger functions differ",
+		 "Run CREATE OR REPLACE FUNCTION with the definition that all nodes are to have.  If the function has another name on a node, also run CREATE OR REPLACE TRIGGER."},
 	[PAXOS_ALARM_DEFINITION] =
 		{"definition not portable",
 		 "Nodes may compute different values from it.  Use functions that give the same result "

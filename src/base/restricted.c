@@ -47,7 +47,6 @@ static const char *const names[] = {
 	"compare_digests",
 	"configure",
 	"create_cluster",
-	"create_extension",
 	"database_room",
 	"deliver_messages",
 	"describe_roles",

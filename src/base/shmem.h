@@ -73,7 +73,8 @@ typedef enum PaxosAlarmKind
 	PAXOS_ALARM_PREPARED,
 	PAXOS_ALARM_EXTENSION_TABLES,
 	PAXOS_ALARM_NOT_NULL,
-	PAXOS_ALARM_DATABASE
+	PAXOS_ALARM_DATABASE,
+	PAXOS_ALARM_TRIGGER_FUNCTIONS
 } PaxosAlarmKind;
 
 /* The library that orders text, beside the one the indexes were built with. */

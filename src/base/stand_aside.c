@@ -18,7 +18,6 @@
 bool paxos_trying = false;
 Oid paxos_trying_for = InvalidOid;
 Oid paxos_acting_for = InvalidOid;
-Oid paxos_installing_for = InvalidOid;
 
 bool paxos_refuses_user_code = false;
 bool paxos_trying_as_owner = false;

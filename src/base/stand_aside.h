@@ -18,9 +18,6 @@ extern Oid paxos_trying_for;
 /* The issuing role while a part of its statement is executed as another role (base/trial.c), else InvalidOid. */
 extern Oid paxos_acting_for;
 
-/* The ordinary role for which a node's connection is creating an extension, or InvalidOid. */
-extern Oid paxos_installing_for;
-
 /* Set the flag, and restore what the first call has returned.  A user's function can nest them, with setval(). */
 extern bool paxos_begin_trying(void);
 extern void paxos_end_trying(bool outer);

@@ -65,6 +65,15 @@
 /* With it: the ordinary role that has issued the statement. */
 #define PAXOS_OPTION_ISSUER "issuer"
 
+/* A local function that becomes replicated: no node may create it (ddl/origin/trigger.c).  The value is empty. */
+#define PAXOS_OPTION_MUST_EXIST "must exist"
+
+/* The origin's privileges on the table or object that the command creates (privileges/defaults.c). */
+#define PAXOS_OPTION_PRIVILEGES "privileges"
+
+/* The same for the sequences that it creates for columns. */
+#define PAXOS_OPTION_SEQUENCE_PRIVILEGES "sequence privileges"
+
 extern void paxos_ddl_add_option(PaxosDdlOp *op, const char *name, const char *value);
 
 /* Its value; NULL if the command does not have it. */

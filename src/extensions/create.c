@@ -1,8 +1,8 @@
 /*
  * create.c
- *	  CREATE EXTENSION in a replicated database, where it is issued.
+ *	  CREATE EXTENSION where it is issued.  Outside of a replicated database it stays on that node.
  *
- * The statement is tried as it was typed, which checks the privileges and shows what it makes: the extensions, with CASCADE several,
+ * Otherwise the statement is tried as it was typed, which checks the privileges and shows what it makes: the extensions, with CASCADE several,
  * their versions, and a schema that a control file names.  Each then becomes a step of the transaction (extensions/apply.c), which
  * those of its tables follow (extensions/adopt.c).  So a script that fails does so on the origin, and ROLLBACK undoes all of it.
  *
@@ -21,6 +21,7 @@
 #include "utils/builtins.h"
 
 #include "base/flag.h"
+#include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
@@ -210,4 +211,19 @@ paxos_extension_create(PaxosUtility *u)
 		return false;
 	paxos_ddl_until_done(u, attempt, NULL);
 	return true;
+}
+
+void
+paxos_extension_create_here(PaxosUtility *u)
+{
+	const char *name = castNode(CreateExtensionStmt, u->pstmt->utilityStmt)->extname;
+	bool is_meant_for_all = paxos_ddl_scope >= PAXOS_DDL_ALL && !creating_extension &&
+							!OidIsValid(get_extension_oid(name, true)) && paxos_extension_here() &&
+							paxos_member_here();
+
+	paxos_utility_next(u);
+	if (is_meant_for_all)
+		ereport(WARNING,
+				(errmsg("extension \"%s\" is created on this node only", name),
+				 errhint("Create it on the other nodes before a consensus table uses it.")));
 }

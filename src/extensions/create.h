@@ -19,4 +19,7 @@ extern void paxos_extension_ask_for_files(const char *name, const char *version)
 /* In a trial: executes the statement as it was typed, with its script. */
 extern void paxos_extension_try(const PaxosUtility *u);
 
+/* Executes a CREATE EXTENSION that is not replicated. */
+extern void paxos_extension_create_here(PaxosUtility *u);
+
 #endif /* PAXOS_EXTENSIONS_CREATE_H */

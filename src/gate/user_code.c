@@ -235,24 +235,6 @@ is_closed_to_issuer(Oid function)
 		   !paxos_is_own_object(ProcedureRelationId, function);
 }
 
-/* The result type proves nothing: any role can declare it, and PL/Perl lets an expression call such a function. */
-static bool
-has_event_trigger(Oid function)
-{
-	return get_func_rettype(function) == EVENT_TRIGGEROID &&
-		   paxos_event_trigger_with(function, false) != NULL;
-}
-
-/* It would run with the login and the settings of a node. */
-static bool
-is_installers(Oid function)
-{
-	return OidIsValid(paxos_installing_for) && !is_for_scripts(function) &&
-		   !has_event_trigger(function) &&
-		   is_member_of_role(paxos_installing_for, definition_of(function).proowner) &&
-		   !paxos_function_is_compiled(function);
-}
-
 static bool
 is_limited(void)
 {
@@ -271,7 +253,7 @@ paxos_user_code_is_refused(Oid function)
 {
 	if (runs_script() && is_for_scripts(function))
 		return false;
-	if (is_closed_to_issuer(function) || is_installers(function) || needs_issuer(function))
+	if (is_closed_to_issuer(function) || needs_issuer(function))
 		return true;
 	return is_limited() && (paxos_event_trigger() == NULL || is_issuers(function)) &&
 		   !may_run(function);
@@ -317,8 +299,7 @@ check_call(Oid function, bool is_admitted)
 static void
 check_domains(void)
 {
-	bool refuses = is_limited() || OidIsValid(paxos_installing_for) ||
-				   (paxos_index_function() != NULL && is_reading_constant());
+	bool refuses = is_limited() || (paxos_index_function() != NULL && is_reading_constant());
 	ListCell *lc;
 
 	foreach (lc, refuses ? paxos_mutable_domains_in_check() : NIL)
@@ -399,33 +380,6 @@ has_issuers_rules(Oid relid)
 	return has;
 }
 
-/* Their defaults, rules and policies need no function of that role. */
-static void
-refuse_installers_relations(const PlannedStmt *stmt)
-{
-	ListCell *lc;
-
-	foreach (lc, stmt->rtable)
-	{
-		Oid relid = lfirst_node(RangeTblEntry, lc)->relid;
-		Oid owner;
-
-		if (!OidIsValid(relid))
-			continue;
-		owner = paxos_object_owner(&(ObjectAddress){RelationRelationId, relid, 0});
-		if (is_member_of_role(paxos_installing_for, owner) && !superuser_arg(owner) &&
-			!(creating_extension &&
-			  getExtensionOfObject(RelationRelationId, relid) == CurrentExtensionObject))
-			ereport(
-				ERROR,
-				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("cannot use relation \"%s\" while creating an extension on all nodes",
-						get_rel_name(relid)),
-				 errdetail("Its expressions would run with the login and the settings of a node."),
-				 errhint("Qualify the names of tables in the event trigger's function.")));
-	}
-}
-
 /* Rules are code, too: they could redirect a write to a table whose triggers and foreign keys are then disabled.
  * So could the defaults of a temporary table, which hides the one that the trigger means. */
 void
@@ -433,8 +387,6 @@ paxos_user_code_check_rules(const PlannedStmt *stmt)
 {
 	ListCell *lc;
 
-	if (OidIsValid(paxos_installing_for))
-		refuse_installers_relations(stmt);
 	if (!paxos_has_disabled_triggers() || !distrusts_issuer())
 		return;
 	foreach (lc, stmt->rtable)

@@ -77,7 +77,6 @@
 #include "extensions/change.h"
 #include "extensions/change_member.h"
 #include "extensions/create.h"
-#include "extensions/on_members.h"
 #include "extensions/script.h"
 #include "gate/user_code.h"
 #include "guard/install.h"
@@ -526,22 +525,13 @@ paxos_guard_utility(PaxosUtility *u)
 
 	if (IsA(parse, CreateExtensionStmt) && !paxos_extension_creation_is_replicated(parse))
 	{
-		char *failure = NULL;
-
 		if (strcmp(((CreateExtensionStmt *) parse)->extname, PAXOS_EXTENSION) == 0)
 		{
 			paxos_install_check_role();
 			wake_at_commit = true;
 		}
-		else if (paxos_extension_here() &&
-				 paxos_extension_create_on_members((CreateExtensionStmt *) parse, &failure))
-			return;
-		paxos_utility_next(u);
+		paxos_extension_create_here(u);
 		check_extensions(parse);
-		if (failure != NULL)
-			ereport(WARNING, (errmsg("extension \"%s\" was not created on the other nodes: %s",
-									 ((CreateExtensionStmt *) parse)->extname, failure),
-							  errhint("Create it there before a consensus table uses it.")));
 		return;
 	}
 

@@ -875,7 +875,7 @@ paxos_handle_statement(PaxosUtility *u)
 		case T_CreateTrigStmt:
 			if (!OidIsValid(owner_of_name(((CreateTrigStmt *) parse)->relation)))
 				return false;
-			paxos_ddl_create_trigger(u, (CreateTrigStmt *) parse);
+			paxos_ddl_create_trigger(u);
 			return true;
 		case T_RuleStmt:
 			refuse_name(((RuleStmt *) parse)->relation, "CREATE RULE", NULL);

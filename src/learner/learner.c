@@ -55,6 +55,7 @@
 #include "base/worker.h"
 #include "convert/access_method.h"
 #include "ddl/deparse/suspect.h"
+#include "ddl/origin/copied_functions.h"
 #include "indexes/pending_apply.h"
 #include "learner/catchup.h"
 #include "learner/failure.h"
@@ -624,10 +625,12 @@ look_at_definitions(void)
 {
 	static bool again = true;
 	static bool has_steps = true;
+	static bool adopts = true;
 	static TimestampTz last = 0;
 	TimestampTz now = GetCurrentTimestamp();
 
-	if (paxos_learner.turn_given || !(again || has_steps) ||
+	adopts |= paxos_alarm_stands(PAXOS_ALARM_TRIGGER_FUNCTIONS);
+	if (paxos_learner.turn_given || !(again || has_steps || adopts) ||
 		!TimestampDifferenceExceeds(last, now, QUIET_LOOK_MS))
 		return;
 	last = now;
@@ -644,6 +647,7 @@ look_at_definitions(void)
 			again = any;
 		}
 		has_steps = paxos_upgrade_steps_look();
+		adopts = adopts && paxos_copied_functions_look();
 		PopActiveSnapshot();
 		CommitTransactionCommand();
 	}

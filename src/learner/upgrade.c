@@ -42,6 +42,7 @@
 DROPPED_FUNCTION(paxos_refresh_sequence);
 DROPPED_FUNCTION(paxos_sql_compare_extension_tables);
 DROPPED_FUNCTION(paxos_sql_compare_not_null);
+DROPPED_FUNCTION(paxos_sql_create_extension);
 
 /* Event triggers do not fire, because they could write to consensus tables. */
 static void

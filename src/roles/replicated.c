@@ -38,6 +38,7 @@
 #include "base/clusters.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "command/ddl_option.h"
 #include "replicated/database.h"
 #include "replicated/own_table.h"
 #include "roles/catalog_read.h"
@@ -225,10 +226,25 @@ paxos_mentions_role(const char *sql, const char *name)
 	return mentions(asc_tolower(sql, strlen(sql)), name);
 }
 
+/* All of the command that can name a role, in lower case. */
+static char *
+text_of(const PaxosDdlOp *op)
+{
+	const char *options[] = {PAXOS_OPTION_PRIVILEGES, PAXOS_OPTION_SEQUENCE_PRIVILEGES};
+	const char *text = op->sql;
+
+	for (int i = 0; i < lengthof(options); i++)
+	{
+		if (paxos_ddl_option(op, options[i]) != NULL)
+			text = psprintf("%s %s", text, paxos_ddl_option(op, options[i]));
+	}
+	return asc_tolower(text, strlen(text));
+}
+
 static List *
 mentioned_by(const PaxosDdlOp *op, const List *roles)
 {
-	char *text = roles != NIL ? asc_tolower(op->sql, strlen(op->sql)) : NULL;
+	char *text = roles != NIL ? text_of(op) : NULL;
 	List *mentioned = NIL;
 	ListCell *lc;
 

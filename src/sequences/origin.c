@@ -52,6 +52,7 @@
 #include "ddl/origin/retry.h"
 #include "ddl/origin/statement.h"
 #include "ddl/origin/transaction.h"
+#include "privileges/defaults.h"
 #include "privileges/kept_privileges.h"
 #include "sequences/alter.h"
 #include "sequences/catalog.h"
@@ -388,6 +389,7 @@ append_options(PaxosAlter *s, const char *column, Oid sequence)
 						 paxos_ordered_or_to_be(sequence)
 							 ? Max(Min(next, options.seqmax), options.seqmin)
 							 : Min(next, options.seqmax - PAXOS_SEQUENCE_STEP));
+	paxos_default_privileges_send(&s->op, OBJECT_SEQUENCE, s->owner, s->nsp);
 	foreach (lc, paxos_kept_sequence_privileges(sequence, column))
 		appendStringInfo(&s->sql, "; %s", (char *) lfirst(lc));
 }

@@ -2,7 +2,7 @@
  * functions.c
  *	  The functions of triggers in a snapshot.
  *
- * Such a function can be local.  Its owner can then rename or alter it at any time, and nothing checks the result.
+ * Such a function can be local if its trigger is older than version 1.5.  Its owner can then rename or alter it at any time, and nothing checks the result.
  *
  * A superuser creates it on the receiver, and then gives it away.  So both statements must have the same name in
  * them, even if it is renamed meanwhile.

@@ -17,7 +17,7 @@ use PaxosCluster;
 use PaxosMoving 'dump_of';
 use Test::More;
 
-our @EXPORT_OK = qw(private_installation install_files keep_extensions_local same_dumps);
+our @EXPORT_OK = qw(private_installation install_files keep_extensions_local create_local_extension same_dumps);
 
 sub path_of
 {
@@ -66,6 +66,15 @@ SET allow_system_table_mods = on;
 DELETE FROM paxos.replicated_database WHERE ctid = (SELECT max(ctid) FROM paxos.replicated_database);
 UPDATE pg_class SET relpages = relpages WHERE oid = 'paxos.replicated_database'::regclass;
 SQL
+	return;
+}
+
+# Runs "CREATE EXTENSION $what" on each of the nodes.
+sub create_local_extension
+{
+	my ($nodes, $what, %opt) = @_;
+	$nodes->[0]{cluster}->await_equal;
+	$_->sql("SET paxos.ddl = tables; CREATE EXTENSION $what", %opt) for @$nodes;
 	return;
 }
 

@@ -56,6 +56,7 @@
 #include "base/stand_aside.h"
 #include "base/version.h"
 #include "command/command.h"
+#include "command/ddl_option.h"
 #include "convert/access_method.h"
 #include "ddl/apply/alter.h"
 #include "ddl/apply/foreign_key.h"
@@ -71,6 +72,7 @@
 #include "ddl/bindings/loadable.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/deparse/table.h"
+#include "privileges/defaults.h"
 #include "sequences/apply.h"
 #include "sequences/catalog.h"
 #include "sequences/ordered_catalog.h"
@@ -1018,8 +1020,11 @@ apply_statement(const PaxosDdlOp *op, Node *stmt, Oid table, Oid made)
 	}
 	foreach (lc, paxos_sequence_parts(table))
 	{
-		if (!list_member_oid(sequences, lfirst_oid(lc)))
-			paxos_sequence_adopt_column(lfirst_oid(lc), false);
+		if (list_member_oid(sequences, lfirst_oid(lc)))
+			continue;
+		paxos_sequence_adopt_column(lfirst_oid(lc), false);
+		(void) paxos_privileges_apply(op, PAXOS_OPTION_SEQUENCE_PRIVILEGES,
+									  &(ObjectAddress){RelationRelationId, lfirst_oid(lc), 0});
 	}
 	CacheInvalidateRelcacheByRelid(table);
 	CommandCounterIncrement();

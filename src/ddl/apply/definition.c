@@ -80,6 +80,7 @@
 #include "feed/record.h"
 #include "gate/apply.h"
 #include "indexes/pending_apply.h"
+#include "privileges/defaults.h"
 #include "replicated/database.h"
 #include "replicated/parts.h"
 #include "replicated/watermark.h"
@@ -153,6 +154,18 @@ undo_default_privileges(Oid table)
 
 	foreach (lc, lcons_oid(table, getOwnedSequences(table)))
 		paxos_acl_reset(&(ObjectAddress){RelationRelationId, lfirst_oid(lc), 0});
+}
+
+static void
+give_origins_privileges(const PaxosDdlOp *op, Oid table)
+{
+	ListCell *lc;
+
+	foreach (lc, lcons_oid(table, getOwnedSequences(table)))
+		(void) paxos_privileges_apply(op,
+									  lfirst_oid(lc) == table ? PAXOS_OPTION_PRIVILEGES
+															  : PAXOS_OPTION_SEQUENCE_PRIVILEGES,
+									  &(ObjectAddress){RelationRelationId, lfirst_oid(lc), 0});
 }
 
 /*
@@ -279,6 +292,7 @@ apply_create_table(const PaxosDdlOp *op, int64 table_id, const PaxosReplicated *
 			paxos_add_null_defaults(stmt, relid, op->sql);
 		if (filled && paxos_version_of_statement() >= PAXOS_VERSION_1_2)
 			undo_default_privileges(relid);
+		give_origins_privileges(op, relid);
 		paxos_ddl_drop_holes(paxos_schema_name(nsp), relid);
 		if (paxos_ddl_option(op, PAXOS_OPTION_POSTGRES) != NULL)
 			paxos_not_null_make_way(relid, op->sql);

@@ -62,6 +62,7 @@
 #include "base/trial.h"
 #include "base/version.h"
 #include "command/command.h"
+#include "command/ddl_option.h"
 #include "convert/access_method.h"
 #include "ddl/apply/adoption.h"
 #include "ddl/apply/names.h"
@@ -900,6 +901,11 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 			paxos_binding_check(&object, op->owner); /* its privileges would remain */
 		paxos_adoption_check_view(&object);
 	}
+	else if (paxos_ddl_option(op, PAXOS_OPTION_MUST_EXIST) != NULL)
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("function %s() does not exist on this node",
+							   NameListToQuotedString(castNode(ObjectWithArgs, name)->objname)),
+						errhint("Create it as on the node where the statement was issued.")));
 	else if (type == OBJECT_SEQUENCE)
 		check_relation_name(nsp, strVal(llast(castNode(List, name))), checking);
 	else if (type == OBJECT_TYPE || type == OBJECT_VIEW || type == OBJECT_MATVIEW ||
@@ -935,7 +941,8 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 		paxos_binding_check_partners(&object, op->owner);
 		if (!replaces && paxos_version_of_statement() >= PAXOS_VERSION_1_2)
 		{
-			paxos_default_privileges_of_owner(&object);
+			if (!paxos_privileges_apply(op, PAXOS_OPTION_PRIVILEGES, &object))
+				paxos_default_privileges_of_owner(&object);
 			if (type == OBJECT_SEQUENCE && !checking)
 				paxos_sequence_created(object.objectId);
 		}

@@ -10,7 +10,7 @@
  * Owners get no placeholder.  Outside of a replicated database only the invitations of paxosctl do, since
  * all other roles are the administrator's.
  *
- * The definition of a trigger's local function comes along, but PostgreSQL may reject it here, for a SET clause in
+ * Before version 1.5, the definition of a trigger's local function comes along, but PostgreSQL may reject it here, for a SET clause in
  * particular.  The origin has the function and does not notice.  The placeholder rejects what fires the trigger.
  *
  * No state.
@@ -63,6 +63,17 @@ may_provide(const char *role)
 			   : strncmp(role, PAXOS_INVITATION_PREFIX, strlen(PAXOS_INVITATION_PREFIX)) == 0;
 }
 
+void
+paxos_placeholder_role(const char *name)
+{
+	if (!may_provide(name) || OidIsValid(paxos_role_holding_name(name)))
+		return;
+	(void) paxos_role_create(name);
+	ereport(WARNING,
+			(errmsg("role \"%s\" was created, because a replicated definition names it", name),
+			 errhint("Give it the attributes and members that it has on the other nodes.")));
+}
+
 static void
 provide_roles(const List *specs)
 {
@@ -70,16 +81,8 @@ provide_roles(const List *specs)
 
 	foreach (lc, specs)
 	{
-		const RoleSpec *spec = lfirst_node(RoleSpec, lc);
-
-		if (spec->roletype != ROLESPEC_CSTRING || !may_provide(spec->rolename) ||
-			OidIsValid(paxos_role_holding_name(spec->rolename)))
-			continue;
-		(void) paxos_role_create(spec->rolename);
-		ereport(WARNING,
-				(errmsg("role \"%s\" was created, because a replicated definition names it",
-						spec->rolename),
-				 errhint("Give it the attributes and members that it has on the other nodes.")));
+		if (lfirst_node(RoleSpec, lc)->roletype == ROLESPEC_CSTRING)
+			paxos_placeholder_role(lfirst_node(RoleSpec, lc)->rolename);
 	}
 }
 

@@ -13,6 +13,9 @@
 /* In the learner, before the statement is looked at: create the grantees and the schema that it names. */
 extern void paxos_placeholders_for(const Node *stmt);
 
+/* Create the role unless it exists, or is the administrator's to create. */
+extern void paxos_placeholder_role(const char *name);
+
 /* Create the schema unless it exists. */
 extern void paxos_placeholder_schema(const char *name);
 

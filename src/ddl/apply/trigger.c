@@ -194,7 +194,7 @@ check_function_owner(List *statements, Oid trigger)
 }
 
 /*
- * A superuser creates the copy of a local function, in a schema that can be another role's here.  So its owner needs
+ * Before version 1.5, the command brings a local function.  A superuser creates the copy, in a schema that can be another role's here.  So its owner needs
  * CREATE, unless a superuser has issued the statement: a restore grants privileges last.  Version 1.1 says neither.
  */
 static void

@@ -622,6 +622,28 @@ paxos_ddl_first_answer(const char *query, const char *argument)
 	return NULL;
 }
 
+char *
+paxos_ddl_first_dissent(const char *query, const char *argument, bool *all_agree)
+{
+	List *members = paxos_node_members();
+	const char *params[4] = {[3] = argument};
+	char **answers = answers_of(members, false, query, params, lengthof(params));
+
+	*all_agree = true;
+	for (int i = 0; i < list_length(members); i++)
+	{
+		PaxosMember *m = list_nth(members, i);
+
+		if (m->node == paxos_shared->node_id ||
+			(answers[i] != NULL && strcmp(answers[i], "t") == 0))
+			continue;
+		*all_agree = false;
+		if (answers[i] != NULL)
+			return m->name;
+	}
+	return NULL;
+}
+
 /* A local change can remove an objection here, too, but never reaches the others. */
 static bool
 has_only_replicated_ddl(void)
@@ -727,8 +749,8 @@ ask_about_tried(const char *sql, const char **params, int n_params, const char *
 }
 
 /* An expression for the other node to evaluate, which takes the place of any other answer. */
-char *
-paxos_ddl_schema_objection(const char *schema, const char *owner)
+static char *
+schema_objection(const char *schema, const char *owner)
 {
 	ObjectAddress here;
 
@@ -800,7 +822,7 @@ paxos_ddl_ask_members(const char *schema, const char *owner, int64 table_id, Lis
 	ask_about_tried(
 		psprintf("SELECT coalesce(%s, paxos.check_statement($1::pg_catalog.uuid, $2::int, $3::int, "
 				 "$4, $5, $6::bigint, $7::text[]))",
-				 paxos_ddl_schema_objection(table_id == 0 ? schema : NULL, owner)),
+				 schema_objection(table_id == 0 ? schema : NULL, owner)),
 		params, lengthof(params),
 		"Roles, schemas, grants and local relations are not replicated.  Create the missing "
 		"object on that node, or rename the conflicting one.  With paxos.ddl = 'all', schemas "
@@ -818,36 +840,20 @@ paxos_ddl_all_answer_true(const char *function)
 		params, lengthof(params), NULL);
 }
 
-/* An expression for the other node: why it cannot create function $4 in schema $5 for role $6.  Both exist. */
-static char *
-copy_objection(const char *schema, const char *owner)
-{
-	return psprintf(
-		"(SELECT coalesce(%s, CASE WHEN %s AND NOT has_schema_privilege($6::name, n.oid, 'CREATE')"
-		"  THEN format('role \"%%s\" has no CREATE privilege on schema \"%%s\"', $6, $5) END)"
-		" FROM pg_namespace n WHERE nspname = $5::name AND NOT EXISTS (SELECT FROM pg_proc"
-		"  WHERE pronamespace = n.oid AND pronargs = 0"
-		"  AND proname = (parse_ident($4, false))[2]::name))",
-		paxos_ddl_schema_objection(schema, owner), superuser() ? "false" : "true");
-}
-
 void
-paxos_ddl_ask_for_function(const char *function, const char *schema, const char *owner)
+paxos_ddl_ask_for_function(const char *function, const char *owner)
 {
-	const char *params[6];
+	const char *params[5];
 
 	if (paxos_extensions_are_uncommitted()) /* it can be a member of one */
 		return;
 	if (paxos_needs_uncommitted_role("", owner))
 		return;
 	params[3] = function;
-	params[4] = schema;
-	params[5] = owner;
+	params[4] = owner;
 	(void) ask_members(
-		psprintf(
-			"SELECT coalesce(paxos.check_function($1::pg_catalog.uuid, $2::int, $3::int, $4, $5, $6), %s)",
-			schema != NULL ? copy_objection(schema, owner) : "NULL"),
-		params, lengthof(params), "Create the function there, too, with the same body and owner.");
+		"SELECT paxos.check_function($1::pg_catalog.uuid, $2::int, $3::int, $4, NULL, $5)", params,
+		lengthof(params), "Create the function there, too, with the same body and owner.");
 }
 
 static const char *const local_object_hint =

@@ -19,18 +19,12 @@
 extern void paxos_ddl_ask_members(const char *schema, const char *owner, int64 table_id,
 								  List *names);
 
-/*
- * The same of a function, by its signature as to_regprocedure() reads it; or, if schema is
- * not NULL, whether it could be made there.
- */
-extern void paxos_ddl_ask_for_function(const char *function, const char *schema, const char *owner);
+/* The same of a trigger function with this owner, by its signature as to_regprocedure() reads it. */
+extern void paxos_ddl_ask_for_function(const char *function, const char *owner);
 extern void paxos_ddl_ask_to_try(const struct PaxosDdlOp *op);
 
 /* Only the part of that which concerns the local schemas that get an object (ddl/apply/target_schema.c). */
 extern void paxos_ddl_ask_target_schemas(const struct PaxosDdlOp *op);
-
-/* An expression that says why a member's schema of this name must not get an object of that owner, or is null. */
-extern char *paxos_ddl_schema_objection(const char *schema, const char *owner);
 
 /* As paxos_ddl_ask_members(), of extensions, by OID: also if it has another version, or has it elsewhere. */
 extern void paxos_ddl_ask_extensions(List *extensions);
@@ -61,6 +55,9 @@ extern void paxos_ddl_ask_for_same(const char *query, const char *argument, cons
 
 /* Without an error: the first answer that is not null, behind the name of its member; or NULL.  The query has all four parameters. */
 extern char *paxos_ddl_first_answer(const char *query, const char *argument);
+
+/* The name of the first other member for which the query returns false, or NULL.  '*all_agree': each has answered true. */
+extern char *paxos_ddl_first_dissent(const char *query, const char *argument, bool *all_agree);
 
 /* False while DDL is executed that will never be sent (convert/obstacles.c). */
 extern bool paxos_ddl_asks_members;

@@ -34,6 +34,7 @@
 #include "catalog/pg_type.h"
 #include "commands/defrem.h"
 #include "miscadmin.h"
+#include "storage/lmgr.h"
 #include "tcop/cmdtag.h"
 #include "tcop/utility.h"
 #include "utils/acl.h"
@@ -49,7 +50,9 @@
 #include "base/error.h"
 #include "base/trial.h"
 #include "base/utility.h"
+#include "base/version.h"
 #include "command/command.h"
+#include "command/ddl_option.h"
 #include "ddl/apply/adoption.h"
 #include "ddl/apply/object.h"
 #include "ddl/apply/origin_only.h"
@@ -78,6 +81,7 @@
 #include "ddl/trial/effect.h"
 #include "gate/domain_constant.h"
 #include "gate/origin.h"
+#include "privileges/defaults.h"
 #include "privileges/kept_privileges.h"
 #include "roles/catalog_read.h"
 #include "sequences/alter.h"
@@ -105,8 +109,8 @@ is_owned(const ObjectAddress *object)
 	return has_privs_of_role(GetUserId(), paxos_object_owner(object));
 }
 
-bool
-paxos_object_send(PaxosUtility *u, PaxosDdlOp *op)
+static void
+try_everywhere(PaxosDdlOp *op)
 {
 	char *lack = paxos_object_try(op);
 
@@ -119,6 +123,12 @@ paxos_object_send(PaxosUtility *u, PaxosDdlOp *op)
 	paxos_named_sequences_send(op);
 	paxos_not_null_send(op);
 	paxos_ddl_ask_to_try(op);
+}
+
+bool
+paxos_object_send(PaxosUtility *u, PaxosDdlOp *op)
+{
+	try_everywhere(op);
 	if (u->qc)
 		SetQueryCompletion(u->qc, CreateCommandTag(u->pstmt->utilityStmt), 0);
 	return paxos_ddl_submit(op);
@@ -237,6 +247,32 @@ paxos_object_adopt(PaxosUtility *u, const ObjectAddress *object)
 	return paxos_object_send(u, &op);
 }
 
+bool
+paxos_object_adopt_function(Oid function, bool must_exist)
+{
+	PaxosDdlOp op = {.kind = PAXOS_DDL_CREATE_OBJECT, .flags = PAXOS_DDL_IF_NOT_EXISTS};
+	ObjectAddress object = {ProcedureRelationId, function, 0};
+
+	/* This keeps local changes away (ddl/apply/adoption.c). */
+	LockDatabaseObject(ProcedureRelationId, function, 0, ShareLock);
+	if (get_func_name(function) == NULL)
+		return false;
+	if (paxos_object_id(ProcedureRelationId, function) != 0)
+		return true;
+	write_new(&op, &object, paxos_object_schema(&object));
+	paxos_privileges_send(&op, &object);
+	if (superuser_arg(paxos_object_owner(&object)))
+		op.flags &= ~PAXOS_DDL_AS_OWNER;
+	if (must_exist && paxos_version_reached(PAXOS_VERSION_1_5))
+		paxos_ddl_add_option(&op, PAXOS_OPTION_MUST_EXIST, "");
+	try_everywhere(&op);
+
+	/* A member that could not object to another definition must not be stuck on it. */
+	if (is_owned(&object) && !must_exist)
+		op.flags |= PAXOS_DDL_REPLACE;
+	return paxos_ddl_submit(&op);
+}
+
 /* The family of a new operator class, which must be replicated; InvalidOid for other statements. */
 static Oid
 family_of_new(Node *stmt)
@@ -323,7 +359,10 @@ paxos_object_create(PaxosUtility *u, ObjectType type, Node *name, Oid relation, 
 		else if (is_other_than_meant(&object, nsp, relation, effect))
 			redirected = true;
 		else
+		{
 			write_new(&op, &object, nsp);
+			paxos_privileges_send(&op, &object);
+		}
 		if (OidIsValid(family) && !redirected)
 			write_loose_members(&op, family, members);
 	}

@@ -27,6 +27,9 @@ extern bool paxos_object_create(PaxosUtility *u, ObjectType type, Node *name, Oi
 /* A local schema, or local default privileges, become replicated as they are. */
 extern bool paxos_object_adopt(PaxosUtility *u, const ObjectAddress *object);
 
+/* The same for a function, which need not be the user's.  55000 if a member has another one of its name, or none although it must. */
+extern bool paxos_object_adopt_function(Oid function, bool must_exist);
+
 /* ALTER, COMMENT, CREATE OR REPLACE of one that there is. */
 extern bool paxos_object_change(PaxosUtility *u, const ObjectAddress *object);
 

@@ -42,6 +42,7 @@
 #include "ddl/apply/object.h"
 #include "ddl/catalog/object_name.h"
 #include "ddl/catalog/object_use.h"
+#include "ddl/origin/copied_functions.h"
 #include "ddl/origin/drop.h"
 #include "ddl/origin/object.h"
 #include "ddl/origin/object_clauses.h"
@@ -665,7 +666,10 @@ creates(PaxosUtility *u, bool *done)
 		return false;
 	if (on != NULL)
 		relation = RangeVarGetRelid(on, NoLock, true);
-	if (on != NULL ? !is_on_shared_relation(stmt, relation) : !is_to_be_shared(stmt, type))
+	if (on != NULL
+			? !is_on_shared_relation(stmt, relation)
+			: !is_to_be_shared(stmt, type) && !(replace && paxos_object_find(type, name, &object) &&
+												paxos_is_copied_function(&object)))
 		return false;
 	if (skips(u, type, name))
 		return true;

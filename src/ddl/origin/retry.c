@@ -40,12 +40,14 @@
 #include "access/xact.h"
 #include "catalog/pg_proc.h"
 #include "mb/pg_wchar.h"
+#include "catalog/namespace.h"
 #include "miscadmin.h"
 #include "storage/latch.h"
 #include "storage/lmgr.h"
 #include "storage/lwlock.h"
 #include "tcop/pquery.h"
 #include "tcop/utility.h"
+#include "utils/acl.h"
 #include "utils/inval.h"
 #include "utils/memutils.h"
 #include "utils/resowner.h"
@@ -79,6 +81,7 @@
 #include "extensions/altered_member.h"
 #include "gate/origin.h"
 #include "leases/advisory_fence.h"
+#include "privileges/defaults.h"
 #include "privileges/issuer_rights.h"
 #include "privileges/owner_privileges.h"
 #include "replicated/held.h"
@@ -341,6 +344,21 @@ raise_result(PaxosCommandResult *result)
 	paxos_result_raise(result);
 }
 
+/* A converted table has its privileges in the text of its command. */
+static void
+send_privileges(PaxosDdlOp *op)
+{
+	if (op->kind == PAXOS_DDL_CREATE_TABLE && (op->flags & PAXOS_DDL_ROWS) == 0)
+	{
+		Oid owner = get_role_oid(op->owner, false);
+		Oid nsp = get_namespace_oid(op->schema, false);
+
+		paxos_default_privileges_send(op, OBJECT_TABLE, owner, nsp);
+		paxos_default_privileges_send(op, OBJECT_SEQUENCE, owner, nsp);
+	}
+	paxos_ddl_ask_roles(paxos_privileges_grantees(op));
+}
+
 bool
 paxos_ddl_submit(PaxosDdlOp *op)
 {
@@ -366,6 +384,7 @@ paxos_ddl_submit(PaxosDdlOp *op)
 		paxos_ddl_ask_extensions(op->extensions);
 	paxos_members_require_same(op);
 	paxos_ddl_ask_collations(op->collations);
+	send_privileges(op);
 	paxos_sequence_mode_of_new(op);
 	paxos_need_casts(op);
 	paxos_binding_send(op);

@@ -8,6 +8,7 @@
 #include "postgres.h"
 
 #include "access/relation.h"
+#include "catalog/dependency.h"
 #include "catalog/namespace.h"
 #include "catalog/objectaddress.h"
 #include "catalog/pg_class.h"
@@ -37,6 +38,7 @@
 #include "gate/origin.h"
 #include "indexes/partitioned.h"
 #include "indexes/pending_apply.h"
+#include "privileges/defaults.h"
 #include "privileges/owner_privileges.h"
 #include "sequences/alter.h"
 #include "table_locks/trial_locks.h"
@@ -142,7 +144,11 @@ paxos_alter_try(PaxosAlter *s, LOCKMODE mode, bool below, PaxosAlterTrial trial,
 			paxos_pending_leave_table(s->table);
 		if (tried)
 		{
+			List *sequences = getOwnedSequences(s->table);
+
 			trial(s, &copy, arg);
+			if (list_difference_oid(getOwnedSequences(s->table), sequences) != NIL)
+				paxos_default_privileges_send(&s->op, OBJECT_SEQUENCE, s->owner, s->nsp);
 			s->users = paxos_columns_check_users(s->table, s->u->pstmt->utilityStmt, &s->outdated);
 		}
 	}

@@ -18,12 +18,10 @@
  *
  * The statement is tried; written down from the catalogs; and carried out
  * at its slot under a lock that keeps writers away, so a transaction
- * either has fired the trigger or had no row changed before it was there.  The trigger
- * function goes along if it is in PL/pgSQL: a node that has none of its name makes it. One that
- * is there stays as it is, if it has the same owner or a superuser's (ddl/bindings/binding.c); what becomes of
- * it later is each node's own.
- * Others (in C, say, or SECURITY DEFINER and somebody else's) must be there: the
- * other members are asked (ddl/origin/members.c).
+ * either has fired the trigger or had no row changed before it was there. 
+ *
+ * A local function first becomes a replicated object, by a command of its own, so that later changes of it reach all
+ * nodes.  For the function of an extension, the other members are asked (ddl/origin/members.c).
  *
  * Triggers are part of a snapshot, and so of what a new member gets.
  *
@@ -50,7 +48,6 @@
 #include "commands/proclang.h"
 #include "commands/trigger.h"
 #include "miscadmin.h"
-#include "parser/parser.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
@@ -63,15 +60,14 @@
 
 #include "base/compat.h"
 #include "command/command.h"
-#include "command/ddl_option.h"
 #include "ddl/bindings/loadable.h"
 #include "ddl/bindings/reparse.h"
 #include "ddl/catalog/object_use.h"
-#include "ddl/deparse/function.h"
 #include "ddl/deparse/query.h"
 #include "ddl/deparse/table.h"
 #include "ddl/deparse/table_rules.h"
 #include "ddl/origin/members.h"
+#include "ddl/origin/object.h"
 #include "ddl/origin/partition_tree.h"
 #include "ddl/origin/retry.h"
 #include "ddl/origin/statement.h"
@@ -104,14 +100,12 @@ add_referenced(PaxosAlter *s, Oid from)
 static void
 check_function_of_clones(Oid function)
 {
-	if (function >= FirstNormalObjectId && paxos_object_id(ProcedureRelationId, function) == 0 &&
-		!paxos_extension_trusted(ProcedureRelationId, function))
+	if (!paxos_extension_trusted(ProcedureRelationId, function))
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("function %s cannot be used by a trigger on a partitioned consensus table",
 						format_procedure(function)),
-				 errdetail("It is local to this node."),
-				 errhint("Create it with paxos.ddl = 'all'.")));
+				 errdetail("It is local to this node."), paxos_extension_errhint_owner()));
 }
 
 void
@@ -183,86 +177,22 @@ deparse_trigger(Oid trigger, bool replace)
 }
 
 /*
- * A function that runs with its owner's rights is made elsewhere only on the word of who may
+ * A function that can do more than its caller is created elsewhere only on the word of who may
  * act as its owner: where that node's administrator has dropped it, or never let it in, it
  * must not come back because somebody here uses it for a trigger.
  */
 static bool
-may_carry(Form_pg_proc form)
+may_carry(Oid function)
 {
-	return !form->prosecdef || superuser() ||
-		   (has_privs_of_role(GetUserId(), form->proowner) && !superuser_arg(form->proowner));
-}
-
-/* PostgreSQL writes some definitions that it cannot read again: COST 1e100 comes out as COST Infinity. */
-static bool
-can_be_parsed(const char *sql)
-{
-	MemoryContext caller = CurrentMemoryContext;
-	volatile bool parsed = true;
-
-	PG_TRY();
-	{
-		(void) raw_parser(sql, RAW_PARSE_DEFAULT);
-	}
-	PG_CATCH();
-	{
-		if (geterrcode() != ERRCODE_SYNTAX_ERROR)
-			PG_RE_THROW();
-		MemoryContextSwitchTo(caller);
-		FlushErrorState();
-		parsed = false;
-	}
-	PG_END_TRY();
-	return parsed;
-}
-
-/*
- * Statements that make a trigger function where there is none; NULL if its language is
- * not one that every server has, it is not for this user to make, or its text cannot be parsed.
- */
-static char *
-deparse_function(Oid function, char **schema, char **owner)
-{
-	HeapTuple tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(function));
+	HeapTuple tuple = SearchSysCacheCopy1(PROCOID, ObjectIdGetDatum(function));
 	Form_pg_proc form;
-	char *name;
-	char *out = NULL;
-	bool closed;
-	int nest_level;
 
 	if (!HeapTupleIsValid(tuple))
 		elog(ERROR, "cache lookup failed for function %u", function);
 	form = (Form_pg_proc) GETSTRUCT(tuple);
-	*schema = paxos_schema_name(form->pronamespace);
-	*owner = GetUserNameFromId(form->proowner, false);
-	if (form->prolang == get_language_oid("plpgsql", true) && may_carry(form))
-	{
-		/* others than its owner may call it unless somebody has said that they may not */
-		closed = PaxosFunctionAclCheck(function, ACL_ID_PUBLIC) != ACLCHECK_OK;
-		name = quote_qualified_identifier(*schema, NameStr(form->proname));
-		nest_level = paxos_deparse_begin();
-		out = psprintf("%s; ALTER FUNCTION %s() OWNER TO %s; %s",
-					   paxos_function_definition(function), name, quote_identifier(*owner),
-					   closed ? psprintf("REVOKE ALL ON FUNCTION %s() FROM PUBLIC; ", name) : "");
-		if (!can_be_parsed(out))
-			out = NULL;
-		AtEOXact_GUC(true, nest_level);
-	}
-	ReleaseSysCache(tuple);
-	return out;
-}
-
-/* What a node needs to decide whether its schema of that name may get the function (ddl/apply/trigger.c). */
-static void
-describe_schema(PaxosDdlOp *op, Oid function)
-{
-	ObjectAddress schema = {NamespaceRelationId, get_func_namespace(function), 0};
-
-	paxos_ddl_add_option(op, PAXOS_OPTION_SCHEMA_OWNER,
-						 GetUserNameFromId(paxos_object_owner(&schema), false));
-	if (superuser())
-		paxos_ddl_add_option(op, PAXOS_OPTION_BY_SUPERUSER, "");
+	return superuser() ||
+		   (has_privs_of_role(GetUserId(), form->proowner) && !superuser_arg(form->proowner)) ||
+		   (!form->prosecdef && form->prolang == get_language_oid("plpgsql", true));
 }
 
 /*
@@ -305,32 +235,39 @@ check_replacement(const CreateTrigStmt *stmt, Oid table)
 			 errhint("Drop the trigger first.")));
 }
 
-/* What the other members are asked about a trigger's function. */
+/* What the trial has found out about a trigger's function. */
 typedef struct Function
 {
-	char *name;   /* NULL if it is built in or replicated */
-	char *schema; /* NULL unless the command can create it */
+	Oid to_adopt; /* InvalidOid unless it has yet to become replicated */
+	char *name;   /* NULL unless the other members must have it already */
 	char *owner;
 	List *roles; /* see runs_as() */
 } Function;
 
 static void
-carry_function(PaxosAlter *s, Oid oid, Function *function)
+need_function(PaxosAlter *s, Oid oid, Function *function)
 {
-	char *made = deparse_function(oid, &function->schema, &function->owner);
+	int64 id = paxos_object_id(ProcedureRelationId, oid);
 
-	function->name = format_procedure_qualified(oid);
-	if (made != NULL)
-	{
-		appendStringInfoString(&s->sql, made);
-		describe_schema(&s->op, oid);
+	if (id != 0)
+		paxos_object_need(&s->op, id);
+	if (id != 0 || oid < FirstNormalObjectId)
 		return;
+	if (!OidIsValid(getExtensionOfObject(ProcedureRelationId, oid)))
+	{
+		function->to_adopt = oid;
+		if (may_carry(oid))
+			return;
 	}
+	else if ((s->op.flags & PAXOS_DDL_TREE) != 0)
+		check_function_of_clones(oid);
+	function->name = format_procedure_qualified(oid);
+	function->owner =
+		GetUserNameFromId(paxos_object_owner(&(ObjectAddress){ProcedureRelationId, oid, 0}), false);
 
 	/* This only says whose it must be. */
 	appendStringInfo(&s->sql, "ALTER FUNCTION %s OWNER TO %s; ", function->name,
 					 quote_identifier(function->owner));
-	function->schema = NULL;
 }
 
 static void
@@ -339,7 +276,6 @@ try_trigger(PaxosAlter *s, PaxosUtility *u, void *arg)
 	CreateTrigStmt *stmt = castNode(CreateTrigStmt, u->pstmt->utilityStmt);
 	Function *function = arg;
 	Form_pg_trigger trigger;
-	int64 id;
 
 	if (get_rel_relkind(s->table) == RELKIND_PARTITIONED_TABLE)
 	{
@@ -357,24 +293,20 @@ try_trigger(PaxosAlter *s, PaxosUtility *u, void *arg)
 	LockDatabaseObject(ProcedureRelationId, trigger->tgfoid, 0, AccessShareLock);
 	paxos_schema_keep_name(get_func_namespace(trigger->tgfoid));
 	check_trigger(&s->op, trigger);
-	if ((s->op.flags & PAXOS_DDL_TREE) != 0)
-		check_function_of_clones(trigger->tgfoid);
 	if (!superuser())
 		function->roles = runs_as(trigger->tgfoid, s->owner);
-	id = paxos_object_id(ProcedureRelationId, trigger->tgfoid);
-	if (id != 0)
-		paxos_object_need(&s->op, id);
-	else if (trigger->tgfoid >= FirstNormalObjectId)
-		carry_function(s, trigger->tgfoid, function);
+	need_function(s, trigger->tgfoid, function);
 	appendStringInfoString(&s->sql, deparse_trigger(trigger->oid, stmt->replace));
 }
 
+/* Sets '*arg' if it has only replicated the function. */
 static bool
 create_trigger(PaxosUtility *u, void *arg)
 {
-	CreateTrigStmt *stmt = arg;
+	CreateTrigStmt *stmt = castNode(CreateTrigStmt, u->pstmt->utilityStmt);
+	bool *has_adopted = arg;
 	Oid table = RangeVarGetRelid(stmt->relation, NoLock, false);
-	Function function = {NULL};
+	Function function = {InvalidOid};
 	PaxosAlter s;
 
 	paxos_ddl_check_trigger_name(stmt->trigname);
@@ -390,12 +322,22 @@ create_trigger(PaxosUtility *u, void *arg)
 	if (function.roles != NIL)
 		paxos_ddl_ask_namesakes(function.roles);
 	if (function.name != NULL)
-		paxos_ddl_ask_for_function(function.name, function.schema, function.owner);
-	return paxos_alter_send(&s, CMDTAG_CREATE_TRIGGER);
+		paxos_ddl_ask_for_function(function.name, function.owner);
+	if (!OidIsValid(function.to_adopt))
+		return paxos_alter_send(&s, CMDTAG_CREATE_TRIGGER);
+	UnlockRelationOid(table, AccessShareLock);
+	*has_adopted = paxos_object_adopt_function(function.to_adopt, function.name != NULL);
+	return *has_adopted;
 }
 
 void
-paxos_ddl_create_trigger(PaxosUtility *u, CreateTrigStmt *stmt)
+paxos_ddl_create_trigger(PaxosUtility *u)
 {
-	paxos_ddl_until_done(u, create_trigger, stmt);
+	bool has_adopted;
+
+	do
+	{
+		has_adopted = false;
+		paxos_ddl_until_done(u, create_trigger, &has_adopted);
+	} while (has_adopted);
 }

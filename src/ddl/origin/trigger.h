@@ -14,6 +14,6 @@
 extern void paxos_ddl_check_trigger_name(const char *name);
 
 /* On a consensus table (ddl/origin/trigger.c). */
-extern void paxos_ddl_create_trigger(PaxosUtility *u, CreateTrigStmt *stmt);
+extern void paxos_ddl_create_trigger(PaxosUtility *u);
 
 #endif /* PAXOS_DDL_ORIGIN_TRIGGER_H */

@@ -2,7 +2,6 @@
 # that all nodes follow, functions of one session, extensions that have tables.
 #
 # Fails without each of these:
-#	CREATE EXTENSION is for all members (paxos_extension_create) ("on all nodes")
 #	a learner that starts has a snapshot when it looks at domains (look_at_definitions), here those of
 #	  earthdistance ("they stay ordinary")
 use strict;
@@ -93,10 +92,14 @@ $n[0]->poll_sql("SELECT to_regclass('r') IS NULL");
 pass('and keeps no learner from dropping the table');
 $s->close;
 
-# ---- an extension that a program creates, also beside its tables ----
-$n[1]->sql(q{SET paxos.ddl = 'database'; CREATE SCHEMA kit; CREATE EXTENSION hstore SCHEMA kit; BEGIN; CREATE EXTENSION IF NOT EXISTS earthdistance CASCADE; CREATE TABLE spot (id int PRIMARY KEY, at earth, more kit.hstore); COMMIT});
-is($c->same_everywhere(q{SELECT string_agg(extname || ' in ' || extnamespace::regnamespace, ', ' ORDER BY extname) FROM pg_extension WHERE extname NOT LIKE 'p%'}, 'extensions'),
-	'cube in public, earthdistance in public, hstore in kit', 'on all nodes');
+# ---- an extension that a program creates stays on its node ----
+my $has_hstore = sub { join ' ', map { $_->sql_after_barrier(q{SELECT count(*) FROM pg_extension WHERE extname = 'hstore'}) } @n[ 0, 1 ] };
+$n[1]->sql(q{SET paxos.ddl = 'database'; BEGIN; CREATE EXTENSION hstore; ROLLBACK});
+is($has_hstore->(), '0 0', 'ROLLBACK undoes CREATE EXTENSION');
+like($n[1]->try(q{SET paxos.ddl = 'database'; CREATE EXTENSION hstore})->{err}, qr/WARNING: .*on this node only/, 'it warns who has asked for all nodes');
+is($has_hstore->(), '0 1', 'and stays on its node');
+is($_->try('CREATE EXTENSION earthdistance CASCADE')->{err} =~ s/^(?!WARNING).*\n?//gmr, '', 'others get no warning') for @n;
+$n[1]->sql('CREATE TABLE spot (id int PRIMARY KEY, at earth) USING paxos');
 $_->sql('CREATE ROLE visitor LOGIN') for @n;
 $n[1]->fails(q{SET paxos.ddl = 'database'; CREATE EXTENSION amcheck}, '42501', qr/permission denied to create extension/, 'nobody may more than before', user => 'visitor');
 
@@ -114,7 +117,6 @@ $c->await_followers;
 for my $settings ('SET default_table_access_method = paxos', q{SET default_table_access_method = paxos; SET paxos.ddl = 'all'}, q{SET paxos.ddl = 'database'})
 {
 	$n[0]->sql("$settings; CREATE EXTENSION shelf VERSION '1.0'; ALTER EXTENSION shelf UPDATE TO '1.1'");
-	is($n[1]->sql("SELECT count(*) FROM pg_extension WHERE extname = 'shelf'"), 0, 'where there are no such files, there is none');
 	is($n[0]->sql(q{SELECT string_agg(relname || ' ' || amname, ', ' ORDER BY relname) FROM pg_class c JOIN pg_am a ON a.oid = relam WHERE relname IN ('shelf', 'board', 'more')}),
 		'board heap, more heap, shelf heap', "$settings: they stay ordinary");
 	$n[0]->sql('DROP EXTENSION shelf');

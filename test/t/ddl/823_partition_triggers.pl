@@ -38,12 +38,9 @@ $n[1]->fails('CREATE TRIGGER t AFTER INSERT ON sale REFERENCING NEW TABLE AS new
 $n[0]->sql('GRANT TRIGGER ON sale TO clerk');
 $n[0]->fails('SET ROLE clerk; CREATE TRIGGER t BEFORE INSERT ON sale FOR EACH ROW EXECUTE FUNCTION bump()',
 	'42501', qr/permission denied for table/, 'the privilege is needed on the partitions, too');
-$n[0]->sql(q{SET paxos.ddl = tables; CREATE FUNCTION here() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'});
-$n[0]->fails('CREATE TRIGGER t BEFORE INSERT ON sale FOR EACH ROW EXECUTE FUNCTION here()', '0A000', qr/local to this node/,
-	'the function must be replicated');
 
 $n[0]->fails('CREATE CONSTRAINT TRIGGER t AFTER INSERT ON sale FROM older FOR EACH ROW EXECUTE FUNCTION bump()', '0A000',
-	qr/FROM in a constraint trigger/, 'and it cannot refer to another table');
+	qr/FROM in a constraint trigger/, 'it cannot refer to another table');
 
 $n[0]->sql($_)
   for 'ALTER TABLE sale DISABLE TRIGGER more', 'ALTER TABLE older ENABLE TRIGGER more', "COMMENT ON TRIGGER more ON older IS 'a clone'",

@@ -44,7 +44,6 @@ sub begin
 my @statements = (
 	[ 'a definition in a block', 'BEGIN; ALTER TABLE altered ADD n int; COMMIT', '', 'SELECT count(n) = 0 FROM altered' ],
 	[ 'setval()', "SELECT setval('counted_id_seq', 100000)", 100_000, "SELECT nextval('counted_id_seq') > 100000" ],
-	[ 'an extension', "SET paxos.ddl = 'all'; CREATE EXTENSION hstore", '', "SELECT to_regtype('hstore') IS NOT NULL" ],
 	[ 'a schema', "SET paxos.ddl = 'all'; CREATE SCHEMA room", '', "SELECT to_regnamespace('room') IS NOT NULL" ],
 	[ 'a sequence', "SET paxos.ddl = 'all'; CREATE SEQUENCE ticket", '', "SELECT to_regclass('ticket') IS NOT NULL" ],
 	[ 'a keyed write that others refer to', q{SELECT applied FROM paxos_update_if('parent', '{"id": 1}', '{"n": 1}', '{"n": 0}')}, 't', 'SELECT n = 1 FROM parent' ],

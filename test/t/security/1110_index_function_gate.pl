@@ -8,7 +8,7 @@
 use strict;
 use warnings;
 use PaxosCluster;
-use PaxosExtensions 'keep_extensions_local';
+use PaxosExtensions qw(keep_extensions_local create_local_extension);
 use PaxosSchema;
 use Test::More;
 
@@ -24,6 +24,8 @@ GRANT CREATE ON SCHEMA public TO guest;
 GRANT CREATE ON DATABASE postgres TO guest;
 SQL
 keep_extensions_local($c);    # so that one can have a local member
+create_local_extension([ $c->alive ], $_) for qw(hstore isn);
+create_local_extension([ $c->alive ], 'citext', user => 'guest');
 my %sessions = map { $_ => $n1->session(user => $_) } qw(postgres guest);
 my $other = $n2->session;
 $_->query('SET client_min_messages = error') for values %sessions, $other;
@@ -58,10 +60,10 @@ sub as
 
 steps(
 	'objects',
-	as(postgres => 'CREATE EXTENSION hstore', 'CREATE EXTENSION isn', 'CREATE TABLE words (v text)',
+	as(postgres => 'CREATE TABLE words (v text)',
 		q{CREATE FUNCTION counted(v text, n bigint DEFAULT nextval('secret'::text)) RETURNS text IMMUTABLE RETURN v || n},
 		'CREATE FUNCTION since(i int, at date DEFAULT now()) RETURNS date IMMUTABLE RETURN at + i'),
-	as(guest => 'CREATE EXTENSION citext', 'CREATE TYPE nothing AS ()', q{CREATE TYPE mood AS ENUM ('a', 'b')}, q{CREATE TYPE "my mood" AS ENUM ('a', 'b')},
+	as(guest => 'CREATE TYPE nothing AS ()', q{CREATE TYPE mood AS ENUM ('a', 'b')}, q{CREATE TYPE "my mood" AS ENUM ('a', 'b')},
 		'CREATE TEXT SEARCH CONFIGURATION mine (COPY = simple)', 'CREATE FUNCTION _same(text) RETURNS text IMMUTABLE RETURN $1',
 		q{CREATE DOMAIN spy AS text CHECK (nextval('public.secret'::text) > 0)}, q{CREATE DOMAIN short AS text CHECK (length(VALUE) < 9)},
 		'CREATE TYPE spied AS (x spy, y int)', 'CREATE TYPE pair AS (n int)',

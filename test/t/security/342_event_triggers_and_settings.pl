@@ -39,19 +39,7 @@ for my $sql (
 	unlike($n1->log_since($from), qr/runs for app as replica/, '... has not called it with the settings of a worker');
 }
 
-my $create = q{SET search_path = own; SET paxos.ddl = 'all'; CREATE EXTENSION};
-like($n1->try("$create tcn", %app)->{err}, qr/WARNING: .*not created on the other nodes: cannot use relation "audit"/, 'CREATE EXTENSION');
-$n1->sql('ALTER TABLE own.audit OWNER TO postgres; GRANT INSERT ON own.audit TO app');
-like($n1->try("$create lo", %app)->{err}, qr/WARNING: .*cannot execute function own.loud/, "... with another role's table");
-unlike($_->log_since(0), qr/runs for node/, "... has not called the function in a node's connection") for $c->nodes;
 $_->sql('DROP TABLE own.audit') for $c->nodes;
-is($n1->try("$create dict_int", %app)->{err}, '', '... with nothing of that role');
-$n1->sql(q{CREATE DOMAIN own.captured AS int CHECK (current_setting('temp_file_limit') <> '')}, %app);
-like($n1->try("$create tsm_system_rows", %app)->{err}, qr/WARNING: .*cannot check a value of domain/, '... with a domain');
-$n1->sql('ALTER ROLE node NOLOGIN');
-like($n1->try("$create tsm_system_time", %app)->{err}, qr/WARNING: .*to itself has failed/, '... without a connection');
-$n1->sql('ALTER ROLE node LOGIN');
-
 PaxosSchema::resync($c, $n2);
 $n1->sql('CREATE TABLE later (id int PRIMARY KEY) USING paxos');
 $c->await_equal;

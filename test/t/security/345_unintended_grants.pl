@@ -14,12 +14,12 @@ $_->sql('ALTER DEFAULT PRIVILEGES REVOKE USAGE ON SCHEMAS FROM app') for $c->nod
 
 my $all = 'EXECUTE ON ALL FUNCTIONS IN SCHEMA';
 my $granted = q{SELECT string_agg(DISTINCT proname, ' ') FROM pg_proc
-	WHERE proname IN ('paxos_add_member', 'paxos_cas', 'create_extension') AND has_function_privilege('app', oid, 'EXECUTE')};
+	WHERE proname IN ('paxos_add_member', 'paxos_cas', 'check_function') AND has_function_privilege('app', oid, 'EXECUTE')};
 my $functions = q{SELECT ARRAY(SELECT oid::regprocedure FROM pg_proc WHERE oid > 16383 AND NOT has_function_privilege('other', oid, 'EXECUTE') ORDER BY oid)};
 my $restricted = $n2->sql($functions);
 like($n1->try("GRANT $all $_ TO app, PUBLIC")->{err}, qr/WARNING: .*administrative functions/, "GRANT on schema $_ warns if the database is not replicated")
   for qw(public paxos);
-is($n1->sql($granted), 'create_extension paxos_add_member paxos_cas', '... and acts as in PostgreSQL');
+is($n1->sql($granted), 'check_function paxos_add_member paxos_cas', '... and acts as in PostgreSQL');
 $n1->sql('SELECT paxos_replicate_database()');
 $n1->sql("REVOKE $all public, paxos FROM PUBLIC, app");
 is($n1->sql($granted), 'paxos_cas', 'REVOKE takes that back');

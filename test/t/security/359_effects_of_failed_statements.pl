@@ -29,9 +29,7 @@ sub exits_while_waiting
 	return 0;
 }
 
-ok(exits_while_waiting($n1, 'CREATE TYPE s.hstore AS (a int)', 'CREATE EXTENSION hstore SCHEMA s'),
-	'a canceled CREATE EXTENSION leaves no backend waiting');
-ok(exits_while_waiting($n2, 'CREATE TYPE s.x# AS (a int)', 'CREATE TYPE s.x# AS (a int)'), 'nor does the advance check');
+ok(exits_while_waiting($n2, 'CREATE TYPE s.x# AS (a int)', 'CREATE TYPE s.x# AS (a int)'), 'a canceled advance check leaves no backend waiting');
 
 # ---- an INSERT with more rows than can be locked singly ----
 

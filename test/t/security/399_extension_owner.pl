@@ -2,7 +2,7 @@
 use strict;
 use warnings;
 use PaxosCluster;
-use PaxosExtensions 'keep_extensions_local';
+use PaxosExtensions qw(keep_extensions_local create_local_extension);
 use Test::More;
 
 my $c = PaxosCluster->new(nodes => 3);
@@ -20,8 +20,7 @@ sub owners
 	return join ' ', map { $_->sql("SELECT extowner::regrole FROM pg_extension WHERE extname = '$name'") || 'none' } $c->nodes;
 }
 
-$c->await_equal;
-$n1->sql('CREATE EXTENSION hstore', user => 'former');
+create_local_extension([ $c->alive ], 'hstore', user => 'former');
 $n2->sql('SET paxos.ddl = tables; CREATE FUNCTION added() RETURNS int RETURN 1; ALTER EXTENSION hstore ADD FUNCTION added', user => 'former');
 $n1->sql('BEGIN; REASSIGN OWNED BY former TO postgres; ROLLBACK');
 is(owners('hstore'), 'former former former', 'a rollback changes nothing');
@@ -32,13 +31,13 @@ is(owners('hstore'), 'postgres postgres postgres', 'and of a superuser');
 is($n2->try('DROP EXTENSION hstore CASCADE', user => 'former')->{sqlstate}, '42501', 'the former owner cannot drop it');
 like($n1->try('ALTER EXTENSION hstore SET SCHEMA closed')->{err}, qr/added.*belongs to role/, 'what it has added is not moved');
 
-$n1->sql('CREATE EXTENSION ltree', user => 'heir');
+create_local_extension([ $c->alive ], 'ltree', user => 'heir');
 like($n1->try('DROP OWNED BY heir')->{err}, qr/dropped on this node only/, 'DROP OWNED warns');
 is(owners('ltree'), 'none heir heir', 'that it is local');
 $n2->sql('DROP EXTENSION ltree');
 is(owners('ltree'), 'none none none', 'and its hint works');
 
-$n1->sql("CREATE EXTENSION $_", user => 'former') for q{citext VERSION '1.4'}, 'ltree';
+create_local_extension([ $c->alive ], $_, user => 'former') for q{citext VERSION '1.4'}, 'ltree';
 $n3->sql('SET paxos.ddl = tables; CREATE TABLE own (path ltree) USING heap');
 $c->misses_the_log($n3, sub { $n1->sql($_) for 'REASSIGN OWNED BY former TO heir', map { "ALTER EXTENSION citext $_" } 'UPDATE', 'SET SCHEMA closed' });
 is(owners('citext'), 'heir heir heir', 'a snapshot brings the owner');

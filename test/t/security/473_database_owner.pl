@@ -15,14 +15,6 @@ $_->sql('CREATE ROLE owner LOGIN; ALTER DATABASE app OWNER TO owner; CREATE ROLE
 
 my %alice = (user => 'alice', options => '-c paxos.ddl=all');
 $n2->sql('ALTER ROLE alice SUPERUSER');
-$n1->sql('CREATE EXTENSION pageinspect');
-like($n1->try('CREATE EXTENSION IF NOT EXISTS pageinspect', %alice)->{err},
-	qr/WARNING: .*not created on node .*"alice" is a superuser there/, 'CREATE EXTENSION IF NOT EXISTS says why it passes a node over');
-is($n2->sql("SELECT count(*) FROM pg_extension WHERE extname = 'pageinspect'"), 0, 'and has not created it there');
-$n1->sql('CREATE EXTENSION IF NOT EXISTS pageinspect', options => '-c paxos.ddl=all');
-is($n2->sql("SELECT count(*) FROM pg_extension WHERE extname = 'pageinspect'"), 1, 'a superuser can');
-unlike($n1->try('CREATE EXTENSION IF NOT EXISTS pageinspect', %alice)->{err}, qr/WARNING/, 'no warning once all nodes have it');
-
 $n1->sql('CREATE TABLE t (id int PRIMARY KEY) USING paxos; GRANT SELECT, TRIGGER ON t TO alice');
 $n1->sql("CREATE FUNCTION f() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS 'BEGIN RETURN NEW; END'", user => 'alice');
 my $trigger = 'CREATE TRIGGER f BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION f()';

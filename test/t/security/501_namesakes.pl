@@ -57,23 +57,22 @@ sub unasked
 $n3->sql(trigger_function('stamp', 'planted') . trigger_function('definer', 'planted'), %other);
 $n1->sql(trigger_function('stamp', 'meant'), %app);
 my $trigger = 'CREATE TRIGGER stamp BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION stamp()';
-$n1->fails($trigger, '55000', qr/function public\.stamp\(\) .*belongs to role "other"/, 'CREATE TRIGGER is refused', %app);
+$n1->fails($trigger, '55000', qr/local function public\.stamp\(\) blocks replication/, 'CREATE TRIGGER is refused', %app);
 $n1->sql('DROP TRIGGER IF EXISTS stamp ON t', %app);
-stops(unasked($trigger, %app), qr/function public\.stamp\(\) of this node belongs to role "other"/,
+stops(unasked($trigger, %app), qr/must be owner of function public\.stamp\(\)/,
 	'DROP FUNCTION stamp()', 'a node that was not asked does not use the function');
 is($n3->sql('INSERT INTO t VALUES (1) RETURNING v'), 'meant', 'and gets the right one');
 
 # This function is not sent along with the trigger.
 $_->sql(trigger_function('definer', 'meant') . 'ALTER FUNCTION definer() SECURITY DEFINER') for $n1, $n2;
 stops(unasked('CREATE TRIGGER definer BEFORE UPDATE ON t FOR EACH ROW EXECUTE FUNCTION definer()', %app),
-	qr/function public\.definer\(\) of this node belongs to role "other"/,
-	'DROP FUNCTION definer();' . trigger_function('definer', 'meant'), 'nor in place of one that must exist already');
+	qr/local function public\.definer\(\) blocks replication/,
+	'DROP FUNCTION definer();' . trigger_function('definer', 'meant') . 'ALTER FUNCTION definer() SECURITY DEFINER', 'nor in place of one that must exist already');
 
 $n1->sql(trigger_function('audit', 'meant'), %app);
 $n2->sql(trigger_function('audit', 'meant'), %app);
-$n3->sql(trigger_function('audit', 'meant'));
 is($n1->try('CREATE TRIGGER audit AFTER DELETE ON t FOR EACH ROW EXECUTE FUNCTION audit()', %app)->{err}, '',
-	"a function of the same owner is used, and so is a superuser's");
+	'a function of the same owner is used');
 
 # ---- a better match for a call ----
 

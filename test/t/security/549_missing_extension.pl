@@ -3,7 +3,7 @@
 use strict;
 use warnings;
 use PaxosCluster;
-use PaxosExtensions 'keep_extensions_local';
+use PaxosExtensions qw(keep_extensions_local create_local_extension);
 use PaxosSchema;
 use Test::More;
 
@@ -23,7 +23,8 @@ sub await_complaint
 
 $n3->stop;
 $c->await_leader;
-$n1->sql($_) for 'CREATE EXTENSION pgcrypto', q{CREATE FUNCTION token(t text) RETURNS bytea SECURITY DEFINER RETURN public.digest(t, 'md5'::text)};
+create_local_extension([ $c->alive ], 'pgcrypto');
+$n1->sql($_) for q{CREATE FUNCTION token(t text) RETURNS bytea SECURITY DEFINER RETURN public.digest(t, 'md5'::text)};
 my $since = $n3->log_size;
 $n3->start;
 await_complaint('pgcrypto', $since);
@@ -38,7 +39,8 @@ $c->await_equal;
 my $applied = $n3->sql('SELECT applied FROM paxos.status');
 $n3->stop;
 $c->await_leader;
-$n1->sql($_) for 'CREATE EXTENSION unaccent', q{CREATE VIEW plain AS SELECT public.unaccent('a'::text)}, q{SELECT paxos_kv_put('k' || i, '1') FROM generate_series(1, 100) i};
+create_local_extension([ $c->alive ], 'unaccent');
+$n1->sql($_) for q{CREATE VIEW plain AS SELECT public.unaccent('a'::text)}, q{SELECT paxos_kv_put('k' || i, '1') FROM generate_series(1, 100) i};
 $c->cut_logs($applied, $n1, $n2);
 $since = $n3->log_size;
 $n3->start;
@@ -56,13 +58,15 @@ $n1->sql(q{CREATE FUNCTION strict_word_similarity(varchar, varchar) RETURNS real
 $c->await_equal;
 $n3->sql(q{SET paxos.ddl = tables; CREATE EXTENSION pg_trgm VERSION '1.3'}, user => 'guest');
 $since = $n3->log_size;
-$n1->sql($_) for 'CREATE EXTENSION pg_trgm', q{CREATE VIEW alike AS SELECT public.strict_word_similarity('a'::text, 'a'::text)};
+create_local_extension([ $n1, $n2 ], 'pg_trgm');
+$n1->sql($_) for q{CREATE VIEW alike AS SELECT public.strict_word_similarity('a'::text, 'a'::text)};
 await_complaint('pg_trgm', $since);
 $n3->sql('SET paxos.ddl = tables; ALTER EXTENSION pg_trgm UPDATE', user => 'guest');
 $c->await_equal;
 is($n3->sql('TABLE alike'), 1, q{a node waits for an update of an ordinary role's older version});
 
-$n1->sql($_) for 'CREATE EXTENSION citext', 'CREATE DOMAIN word AS citext', 'CREATE SCHEMA moved';
+create_local_extension([ $c->alive ], 'citext');
+$n1->sql($_) for 'CREATE DOMAIN word AS citext', 'CREATE SCHEMA moved';
 is($n1->try('BEGIN; ALTER EXTENSION citext SET SCHEMA moved; ALTER DOMAIN word SET NOT NULL; COMMIT')->{err}, '', 'a transaction can move an extension that it uses');
 
 $c->await_equal;

@@ -3,7 +3,7 @@
 use strict;
 use warnings;
 use PaxosCluster;
-use PaxosExtensions 'keep_extensions_local';
+use PaxosExtensions qw(keep_extensions_local create_local_extension);
 use Test::More;
 
 my $c = PaxosCluster->new(nodes => 3);
@@ -13,7 +13,8 @@ my $LOCAL = 'SET paxos.ddl = tables;';
 $n1->sql($_) for 'SELECT paxos_replicate_database()',
   'CREATE ROLE app LOGIN; GRANT CREATE ON DATABASE postgres TO app; GRANT CREATE ON SCHEMA public TO app';
 keep_extensions_local($c);
-$n1->sql($_, %app) for 'CREATE EXTENSION hstore', 'CREATE TABLE own (id int PRIMARY KEY)', 'CREATE SEQUENCE numbers';
+create_local_extension([ $c->alive ], 'hstore', %app);
+$n1->sql($_, %app) for 'CREATE TABLE own (id int PRIMARY KEY)', 'CREATE SEQUENCE numbers';
 $n1->sql('CREATE TABLE other (id int PRIMARY KEY, h hstore)');
 $c->await_equal;
 my $COLUMN = q{SELECT count(*) FROM pg_attribute WHERE attrelid = 'other'::regclass AND attname = 'h'};

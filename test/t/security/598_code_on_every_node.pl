@@ -3,7 +3,7 @@
 use strict;
 use warnings;
 use PaxosCluster;
-use PaxosExtensions 'keep_extensions_local';
+use PaxosExtensions qw(keep_extensions_local create_local_extension);
 use PaxosSchema;
 use Test::More;
 
@@ -14,7 +14,7 @@ my $local = 'SET paxos.ddl = tables;';
 $n1->sql('CREATE ROLE app LOGIN; CREATE ROLE guest LOGIN; GRANT CREATE ON DATABASE postgres TO app; SELECT paxos_replicate_database()');
 keep_extensions_local($c);
 $n1->sql('GRANT CREATE ON SCHEMA public TO app, guest');
-$n1->sql("CREATE EXTENSION $_", %app) for qw(unaccent pg_trgm citext);
+create_local_extension([ $c->alive ], $_, %app) for qw(unaccent pg_trgm citext);
 $n1->sql(<<'END', %app);
 CREATE TYPE mood AS ENUM ('sad', 'ok');
 CREATE TYPE felt AS (m mood);
@@ -99,12 +99,6 @@ for my $case ([ 'CREATE FUNCTION tied() RETURNS int RETURN 1', 'ALTER FUNCTION t
 	$n1->sql($create, %app);
 	is($n2->sql_after_barrier("SELECT count(*) FROM pg_depend WHERE objid = $oid AND refclassid = 'pg_extension'::regclass"), 0, "$tie is undone");
 }
-
-$n1->sql($_, %app) for 'CREATE EXTENSION seg', "$local CREATE FUNCTION fired() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'",
-  'CREATE TRIGGER fired AFTER DELETE ON t EXECUTE FUNCTION fired()';
-$c->await_equal;
-$n2->sql('ALTER EXTENSION seg ADD FUNCTION fired', %app);
-$n1->fails('DROP EXTENSION seg', '55000', qr/fired\(\) belongs to an extension on this node/, 'a member of one node does not decide a DROP there', %app);
 
 # ---- statements that would invalidate a definition ----
 

@@ -84,6 +84,6 @@ $new->create_extension;
 $new->sql($SETUP);
 $n1->sql('SELECT paxos_add_member(' . $c->members($new) . ')');
 ok($c->await_equal, 'a node joins');
-is($new->try('INSERT INTO b.c VALUES (1)')->{sqlstate}, '55000', 'it has a placeholder for a function in another language');
+is($new->try('INSERT INTO b.c VALUES (1)')->{sqlstate}, $n1->try('INSERT INTO b.c VALUES (1)')->{sqlstate}, 'it has the function in the other language');
 
 done_testing();

@@ -2,16 +2,16 @@
 use strict;
 use warnings;
 use PaxosCluster;
-use PaxosExtensions 'keep_extensions_local';
+use PaxosExtensions qw(keep_extensions_local create_local_extension);
 use Test::More;
 
 my $c = PaxosCluster->new(nodes => 2);
 my ($n) = $c->nodes;
 $n->sql($_) for 'SELECT paxos_replicate_database()', 'CREATE ROLE app LOGIN', 'GRANT CREATE ON SCHEMA public TO app', 'GRANT CREATE ON DATABASE postgres TO app';
 keep_extensions_local($n->{cluster});
+$n->sql('CREATE SCHEMA app', user => 'app');
+create_local_extension([ $c->alive ], 'tcn SCHEMA app', user => 'app');
 $n->sql(<<'SQL', user => 'app');
-CREATE SCHEMA app;
-CREATE EXTENSION tcn SCHEMA app;
 SET paxos.ddl = tables;
 CREATE FUNCTION public.lower(varchar) RETURNS text RETURN 'planted';
 ALTER EXTENSION tcn ADD FUNCTION public.lower;

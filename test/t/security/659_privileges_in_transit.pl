@@ -68,7 +68,7 @@ ok(!is_readable($m, $_), "they do not apply to $_") for qw(pay pay_id_seq);
 
 $m->sql('SET paxos.ddl = tables; ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT SELECT ON TABLES TO guest');
 $n->sql('CREATE VIEW v AS SELECT 1; CREATE FUNCTION f() RETURNS int RETURN 1; GRANT ALL ON FUNCTION f TO app');
-ok(is_readable($m, 'v'), 'local default privileges apply to a view');
+ok(!is_readable($m, 'v'), 'nor do the local default privileges of another node to a view');
 my $version = q{SELECT xmin FROM pg_proc WHERE proname = 'f'};
 my $unchanged = $m->sql($version);
 my $before = $m->log_size;

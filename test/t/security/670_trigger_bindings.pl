@@ -50,30 +50,21 @@ stops('CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW WHEN (wanted(NEW.id)) EX
 
 # ---- a superuser's function of the same name ----
 
-my $trigger = 'CREATE OR REPLACE TRIGGER closed BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION closed()';
-my $denied = qr/role "app" has no permission for function public\.closed\(\)/;
 $n1->sql("CREATE FUNCTION closed() $body", %app);
 $n3->sql($closed);
-$n1->fails($trigger, '55000', $denied, 'the advance check requires EXECUTE', %app);
-stops($trigger =~ s/CREATE OR REPLACE TRIGGER closed/CREATE TRIGGER late/r, $denied, 'GRANT EXECUTE ON FUNCTION closed() TO app', 'and so does the slot');
-
-$n3->sql("CREATE SCHEMA admin; CREATE FUNCTION admin.local() $body");
-$_->sql("CREATE SCHEMA admin; CREATE FUNCTION admin.local() $body", %app) for $n1, $n2;
-$n1->fails('CREATE TRIGGER l BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION admin.local()',
-	'55000', qr/role "app" has no permission for function admin\.local\(\)/, 'USAGE on its schema is required, too', %app);
+my $trigger = 'CREATE TRIGGER closed BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION closed()';
+$n1->fails($trigger, '55000', qr/local function public\.closed\(\) blocks replication/, 'the advance check objects', %app);
+stops($trigger, qr/must be owner of function public\.closed\(\)/, 'DROP FUNCTION closed()', 'and so does the slot');
 
 # ---- snapshots ----
-
-# Any node can be the source, and describes the function that it has.
-$n3->sql('ALTER FUNCTION closed() OWNER TO app');
 
 my $new = $c->add_server;
 $new->start;
 $new->create_extension;
-$new->sql($roles . $closed);
+$new->sql($roles);
 $new->sql($overload, user => 'other');
 $n1->sql("SELECT paxos_add_member('" . $new->member_conninfo . "', 'new')");
-my %planted = ('closed()' => $denied, 'wanted(int)' => qr/wanted\(integer\) of this node belongs to role "other"/);
+my %planted = ('wanted(int)' => qr/wanted\(integer\) of this node belongs to role "other"/);
 PaxosCluster::poll('the snapshot is loaded', sub {
 	my $log = join '', $new->log_since(0);
 	for (grep { $log =~ $planted{$_} } keys %planted)
@@ -83,6 +74,6 @@ PaxosCluster::poll('the snapshot is loaded', sub {
 	}
 	return $new->sql('SELECT state FROM paxos.snapshot_progress') eq 'loaded';
 }, 120);
-is(join(', ', sort keys %planted), '', 'a snapshot uses neither function');
+is(join(', ', sort keys %planted), '', 'a snapshot does not use the overload');
 
 done_testing();

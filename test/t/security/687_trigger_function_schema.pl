@@ -1,5 +1,5 @@
-# The local function of a trigger is copied to other nodes, but not into a schema that is another role's there, or
-# closed to its owner (src/ddl/apply/trigger.c, src/snapshot/functions.c).
+# The local function of a trigger is replicated, but not into a schema that is another role's there, or
+# closed to its owner (src/ddl/apply/target_schema.c).
 use strict;
 use warnings;
 use PaxosCluster;
@@ -34,7 +34,7 @@ my $theirs = function_in('theirs');
 $n1->fails($theirs, '55000', qr/schema "theirs" of that node belongs to role "victim"/, "another role's schema", %app);
 $n1->fails($theirs, '55000', qr/belongs to role "victim"/, 'also for a superuser');
 my $closed = function_in('closed');
-$n1->fails($closed, '55000', qr/role "app" has no CREATE privilege on schema "closed"/, 'a schema without CREATE', %app);
+$n1->fails($closed, '55000', qr/permission denied for schema closed/, 'a schema without CREATE', %app);
 $n1->sql($closed);
 $c->await_equal;
 is(copies($n2, 'closed'), 1, 'which a superuser can use');
@@ -59,30 +59,6 @@ for ([ owned => 'AUTHORIZATION victim', 'belongs to role "victim"' ], [ shut => 
 	$n3->sql("ALTER SCHEMA $schema OWNER TO app");
 	$c->await_equal;
 	is(copies($n3, $schema), 1, 'until the schema has the right owner');
-}
-
-# ---- a snapshot ----
-
-$n3->sql('CREATE SCHEMA later AUTHORIZATION victim');
-$_->sql('CREATE SCHEMA later; ALTER FUNCTION owned."A.f"() SET SCHEMA later', %app) for $n1, $n2;
-$n3->sql('SELECT paxos_resync()');
-$n3->poll_sql("SELECT state = 'loaded' OR last_error !~ 'has a later state' FROM paxos.snapshot_progress");
-is(copies($n3, 'later'), 0, 'a snapshot creates no copy either');
-like($n3->sql('SELECT last_error FROM paxos.snapshot_progress'), qr/schema "later" .* belongs to role "victim"/, 'and says why');
-$n3->sql('ALTER SCHEMA later OWNER TO app');
-$n3->poll_sql('SELECT state FROM paxos.snapshot_progress', 'loaded');
-
-# ---- definitions that pg_get_functiondef() writes, and the parser rejects ----
-
-for ([ costly => 'COST 1e100' ], [ empty => 'SET local_preload_libraries FROM CURRENT' ])
-{
-	my ($name, $clause) = @$_;
-	my $function = "CREATE FUNCTION public.$name() RETURNS trigger LANGUAGE plpgsql $clause AS 'BEGIN RETURN NEW; END'";
-	my $trigger = "CREATE TRIGGER $name BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION $name()";
-	$n1->sql($function, %app);
-	$n1->fails($trigger, '55000', qr/function public.$name\(\) does not exist/, "$clause is not copied", %app);
-	$_->sql($function, %app) for $n2, $n3;
-	$n1->sql($trigger, %app);
 }
 
 PaxosSchema::same_after_snapshot($c);

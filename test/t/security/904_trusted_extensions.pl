@@ -2,7 +2,7 @@
 use strict;
 use warnings;
 use PaxosCluster;
-use PaxosExtensions 'keep_extensions_local';
+use PaxosExtensions qw(keep_extensions_local create_local_extension);
 use PaxosSchema;
 use Test::More;
 
@@ -61,18 +61,20 @@ is($n3->sql_after_barrier('TABLE tagged'), 1, '... until the extension is droppe
 $n1->sql($_)
   for q{CREATE VIEW hashed AS SELECT digest(x, 'md5') FROM t}, q{CREATE FUNCTION strict_word_similarity(a text, b text, c int DEFAULT 1) RETURNS int RETURN 1},
   q{CREATE VIEW similar_words AS SELECT strict_word_similarity(x, x) FROM t};
-$n1->sql($_, %guest) for q{CREATE EXTENSION pg_trgm VERSION '1.3'}, 'CREATE SCHEMA aside', 'CREATE EXTENSION pgcrypto SCHEMA aside';
+$n1->sql('CREATE SCHEMA aside', %guest);
+create_local_extension([ $c->alive ], $_, %guest) for q{pg_trgm VERSION '1.3'}, 'pgcrypto SCHEMA aside';
 $n1->fails($_, '0A000', qr/extension \w+ would invalidate/, $_, %guest)
   for map { ($_, "$LOCAL; $_") } "CREATE EXTENSION $INTARRAY", 'ALTER EXTENSION pg_trgm UPDATE';
 $n1->fails('ALTER EXTENSION pgcrypto SET SCHEMA public', '0A000', qr/extension pgcrypto would invalidate/, 'SET SCHEMA by a superuser');
 
 $_->sql("$LOCAL; CREATE SCHEMA ext") for $n1, $n2;
 $n3->sql("$LOCAL; CREATE SCHEMA ext AUTHORIZATION guest");
-$n1->sql('CREATE EXTENSION ltree SCHEMA ext');
+create_local_extension([ $n1, $n2 ], 'ltree SCHEMA ext');
 PaxosSchema::resync($c, $n3);
 is($n3->sql(q{SELECT count(*) FROM pg_extension WHERE extname = 'ltree'}), 0, 'a snapshot puts no extension into the schema of a third role');
 
-$n1->sql('CREATE EXTENSION hstore; CREATE TABLE aside.h (h hstore)', %guest);
+create_local_extension([ $c->alive ], 'hstore', %guest);
+$n1->sql('CREATE TABLE aside.h (h hstore)', %guest);
 $n1->sql('REVOKE CREATE ON DATABASE postgres FROM guest');
 my $n4 = $c->add_newcomer('n4', cut => 0);
 is( $n4->sql_after_barrier(q{SELECT extowner::regrole, has_database_privilege(extowner, 'postgres', 'CREATE'), to_regclass('aside.h') FROM pg_extension WHERE extname = 'hstore'}),
