@@ -24,11 +24,11 @@ for my $command (@commands)
 	while ($help =~ /^  (?:(-\w),)? +(--[\w-]+)(=)?/mg)
 	{
 		my ($letter, $name, $has_value) = ($1, $2, $3);
-		push @options, map { [ $_, $has_value ? '1s' : () ] } $letter // (), $name if $name !~ /^--(?:help|version)$/;
+		push @options, map { [ $_, !$has_value ? () : $name eq '--max-databases' ? 1 : '1s' ] } $letter // (), $name if $name !~ /^--(?:help|version)$/;
 	}
 
 	# The arguments are checked after the options, and end the command.  "run" takes any number of them, and ends without its environment.
-	my $accepted = $command eq 'run' ? qr/no data directory specified|PAXOS_/ : qr/too many arguments/;
+	my $accepted = $command eq 'run' ? qr/no data directory specified|PAXOS_/ : qr/too many arguments|invalid arguments for "config"/;
 	my @rejected = grep { paxosctl($n1, [ $command, @$_, qw(one two) ])->{err} !~ $accepted } @options;
 	is(join(', ', map { "@$_" } @rejected), '', "$command: " . @options . ' options');
 	cmp_ok(scalar @options, '>=', 12, 'which include the common ones');
