@@ -73,7 +73,6 @@ my %known = (
 	object_definition => { good => [ 0, 0 ], any => [qw(classid objid)], fails => '00000|0A000|22...' },
 	describe_roles => { good => [ @head, 0 ] },
 	check_extensions => { good => [ @head, "'{plpgsql,1.0,pg_catalog}'" ] },
-	create_extension => { good => [ @head, "'plpgsql'", 'NULL', 'NULL', "'public'", "'node'", 'false' ], any => [qw(name of_version schema path owner cascade)] },
 	check_conversion => { good => [ @head, "'{}'" ], any => [qw(objects)] },
 	check_storage => { good => [ @head, 1, 1, 'false' ], any => [qw(table_id heapallindexed)], fails => '00000|22003|22004|22023|55000|0A000' },
 	check_setting => { good => [ "'work_mem'", "'5MB'" ], any => [qw(value)], fails => '00000|22004|22023|42704' },
@@ -176,7 +175,7 @@ sub wrong
 	my ($f, $i) = @_;
 	my ($name, $type) = @{ $f->{args}[$i] };
 	my @w;
-	push @w, [ "NULL", '22004|22023' ] unless $f->{strict} || $f->{name} eq 'verified' || $name eq 'table_id' || "$f->{name} $name" =~ /^check_function (schema|owner)$|^create_extension (of_version|schema|cascade)$/;
+	push @w, [ "NULL", '22004|22023' ] unless $f->{strict} || $f->{name} eq 'verified' || $name eq 'table_id' || "$f->{name} $name" =~ /^check_function (schema|owner)$/;
 	return @w, [ "'00000000-0000-0000-0000-000000000000'", '55000' ], [ "gen_random_uuid()", '55000' ] if $name eq 'cluster';
 	return @w, map { [ $_, '0A000' ] } $version + 1, 2, -1, 2147483647, -2147483648 if $name eq 'version';
 	return @w, map { [ $_, '55000' ] } 0, -1, 65536 + $sender, 2147483647, -2147483648 if $name eq 'sender';

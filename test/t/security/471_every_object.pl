@@ -26,7 +26,7 @@ decide closed => qw(
 decide peers => qw(
   paxos_add_member paxos_remove_member add_member remove_member claim_any_invitation close_invitation drain health member_conninfos role_definitions
   accept accept_slots act_for await_transactions caught_up check_conversion check_extensions check_function check_roles check_statement compare_digests lock_table unlock_tables
-  configure create_extension deliver_messages describe_roles fetch form_begin form_contents form_identity form_lock form_probe form_reach
+  configure deliver_messages describe_roles fetch form_begin form_contents form_identity form_lock form_probe form_reach
   form_record form_unlock forward forward_batches greet hand_over introduce is_instance join_record pre_vote
   prepare readmit sequence_next snapshot_objects snapshot_open snapshot_parts snapshot_read transfer try_statement verified
   check_setting fetch_settings shared_settings admit await_database check_drop database_room

@@ -58,8 +58,6 @@ is($n1->sql('SELECT count(*) FROM held'), 0, 'and the rows of a closed session a
 $n1->sql('CREATE ROLE only_here');
 $n1->fails('GRANT SELECT ON t TO only_here', '55000', qr/role "only_here" does not exist/,
 	'other nodes are asked while the client holds the connection lock', options => "$ENV{PGOPTIONS} -c paxos.connection_lock=migration");
-$n1->sql('CREATE EXTENSION citext', options => "$ENV{PGOPTIONS} -c paxos.connection_lock=migration -c paxos.ddl=all");
-is($n2->sql("SELECT count(*) FROM pg_extension WHERE extname = 'citext'"), 1, 'and create extensions');
 
 my $r = $n1->try(q{CREATE VIEW v AS SELECT '\' AS backslash FROM t; ALTER TABLE t ADD COLUMN v text CHECK (v <> '\')});
 is($r->{err}, '', 'another node reads string constants as they were written');

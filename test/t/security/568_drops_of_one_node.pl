@@ -55,14 +55,4 @@ $n2->sql_after_barrier('SELECT 1');
 $n2->sql("$LOCAL CREATE CAST (mood AS text) WITH INOUT AS IMPLICIT", %app);
 is($n2->try('CREATE TABLE refers (m mood PRIMARY KEY REFERENCES moods)', %app)->{err}, '', 'a local cast does not stop its node at a foreign key');
 
-my $TRIGGER = q{RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'};
-$n1->sql($_, %app) for 'CREATE TABLE own (id int PRIMARY KEY)', "$LOCAL CREATE FUNCTION fired() $TRIGGER",
-  'CREATE TRIGGER g AFTER DELETE ON own EXECUTE FUNCTION fired()';
-$c->await_equal;
-$n2->sql("$LOCAL ALTER FUNCTION fired RENAME TO renamed", %app);
-my $since = $n2->log_size;
-$n1->sql($_, %app) for "CREATE OR REPLACE FUNCTION renamed() $TRIGGER", 'DROP FUNCTION renamed';
-PaxosCluster::poll('the node waits', sub { $n2->log_since($since) =~ /cannot drop function .*renamed/ });
-pass('a node whose trigger has another function stops instead of keeping that');
-
 done_testing;

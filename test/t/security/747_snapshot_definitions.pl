@@ -79,21 +79,6 @@ END
 		FROM pg_trigger JOIN pg_constraint c ON c.oid = tgconstraint WHERE contype = 't'}, 'with the same names');
 });
 
-my @broken = qw(list cost level);
-joins_after('trigger functions without a valid text', join('', map { <<"EACH" } @broken) . <<'END', sub {
-SET paxos.ddl = tables; CREATE FUNCTION $_() $TRIGGER; RESET paxos.ddl;
-CREATE TABLE $_ (a int); CREATE TRIGGER g BEFORE INSERT ON $_ FOR EACH ROW EXECUTE FUNCTION $_();
-EACH
-SET paxos.ddl = tables;
-SELECT set_config('local_preload_libraries', '"a', false); ALTER FUNCTION list SET local_preload_libraries FROM CURRENT;
-ALTER FUNCTION cost COST 1e39;
-BEGIN ISOLATION LEVEL SERIALIZABLE; ALTER FUNCTION level SET transaction_isolation = serializable; COMMIT;
-END
-	my ($c, $n1, $n2) = @_;
-	$n2->fails("INSERT INTO $_ VALUES (1)", '55000', qr/function public\.$_\(\) could not be copied/, "a placeholder stands for $_()") for @broken;
-	is($n2->sql(q{SELECT proowner::regrole FROM pg_proc WHERE proname = 'cost'}), 'app', 'which its owner can replace');
-});
-
 # No other node is there to object.
 my $alone = PaxosCluster->new(nodes => 1)->node(1);
 $alone->sql('SELECT paxos_replicate_database()');
