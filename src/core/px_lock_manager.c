@@ -464,15 +464,20 @@ decide(px_locks *l, px_lock_ref ref)
 		(void) decide_one(l, r);
 }
 
+/* While the manager may not grant, a request can be waiting although its blocker has gone.  It is then decided anew. */
 static void
 take_probe(px_locks *l, px_node from, const px_lock *probe)
 {
 	for (px_lock_ref ref = 0; (ref = px_lock_next_of_key(&l->table, probe->key, ref)) != 0;)
 	{
-		const px_lock *lock = px_lock_at(&l->table, ref);
+		px_lock *lock = px_lock_at(&l->table, ref);
 
-		if (lock->state == PX_LOCK_WAITING && lock->slot == probe->slot && probe->slot != 0)
+		if (lock->state != PX_LOCK_WAITING || lock->slot != probe->slot || probe->slot == 0)
+			continue;
+		if (may_grant(l))
 			refuse_or_probe(l, ref, from);
+		else
+			lock->slot = 0;
 	}
 }
 
