@@ -61,7 +61,7 @@ ok($_->poll_sql($in_file, 0), "node $_->{number} has none left in its file") for
 
 my $ordered = 'SELECT count(*) FROM paxos.ordered_sequence';
 $_->sql('INSERT INTO t DEFAULT VALUES') for $n1, $n1, $n2;
-is($n1->sql("SELECT count(DISTINCT id % 64), ($ordered) FROM t"), '2|0', 'an existing sequence stays interleaved');
+is($n1->sql("SELECT count(DISTINCT id % 32), ($ordered) FROM t"), '2|0', 'an existing sequence stays interleaved');
 $n1->sql('CREATE TABLE u (id serial PRIMARY KEY) USING paxos');
 is($n1->sql($ordered), 1, 'a new one is ordered');
 done_testing;
