@@ -37,6 +37,8 @@ $c->await_equal;
 
 # One that came while an operation was on its way: the operation must not go by it.
 my $stamp = 'CREATE TRIGGER stamp BEFORE INSERT OR UPDATE OF v ON item FOR EACH ROW WHEN (NEW.v >= 0) EXECUTE FUNCTION stamp()';
+$n[0]->sql("$stamp; DROP TRIGGER stamp ON item");    # from now on it is one command
+$c->await_equal;
 like($c->overtake($n[0], $stamp, $n[1], q{SELECT applied FROM paxos_upsert('item', '{"id": 1}')})->{sqlstate},
 	qr/40001|0A000/, 'a function that was on its way when the trigger came');
 $n[0]->sql('DROP TRIGGER stamp ON item');

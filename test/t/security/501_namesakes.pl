@@ -120,7 +120,7 @@ my $new = $c->add_server;
 $new->start;
 $new->create_extension;
 $new->sql('CREATE ROLE app; CREATE ROLE other LOGIN; GRANT CREATE ON DATABASE postgres TO other; GRANT CREATE ON SCHEMA public TO other');
-$new->sql(trigger_function('stamp', 'planted') . <<'END', %other);
+$new->sql(trigger_function('stamp', 'meant') . <<'END', %other);
 CREATE VIEW one AS SELECT 1 AS one;
 CREATE SCHEMA books;
 CREATE FUNCTION label(int) RETURNS text LANGUAGE sql AS 'SELECT ''planted''';
