@@ -89,7 +89,7 @@ my %known = (
 		lie => [qw(speaks incarnation instance remembered_incarnation remembered_promised remembered_accepted)] },
 	introduce => { good => [ @head, "'host=127.0.0.1 port=1 connect_timeout=2'" ], lie => [qw(conninfo)] },
 	compare_digests => { good => [ @head, 1, "'{}'" ] },
-	verified => { good => [ @head, 1, -1 ], any => [qw(slot table_id)], fails => '00000|22023' },
+	verified => { good => [ @head, 1, 1 ], any => [qw(slot table_id)], fails => '22023|22003|22004|55000|0A000' },
 	await_lockers => { good => [ @head, 1, 0, 0 ], any => [qw(table_id)], fails => '00000|22004|22023|55000|0A000' },
 	verify_prepare => { good => [ @head, 1 ] },
 	verify_read => { good => [ @head, 2, 1, 1 ], any => [qw(table_id)], fails => '22003|22004|55000|0A000' },
