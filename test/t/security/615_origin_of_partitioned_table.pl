@@ -30,7 +30,8 @@ $n1->poll_sql("SELECT EXISTS (SELECT FROM pg_locks WHERE pid = $session->{pid} A
 $n1->sql("CREATE TABLE a.q $PARENT USING paxos", %eve);
 $blocker->end;
 $session->answer;
-is($n1->sql(q{SELECT count(*) FROM pg_inherits WHERE inhparent = 'a.q'::regclass}), 0, "so does the parent's");
+is($n1->sql(q{SELECT count(*) FROM pg_inherits WHERE inhparent = 'a.q'::regclass}) . '|' . $n2->sql(q{SELECT to_regclass('a.q'), to_regclass('b.q')}),
+	'1||b.q', "so does the parent's: the statement starts over, and makes that table local");
 
 # The parent gets a partition while the statement waits for its lock.
 for ([ 'b.shared', 'paxos', 'heap' ], [ 'b.own', 'heap', 'paxos' ])

@@ -44,18 +44,11 @@ is($m->sql(q{SELECT has_table_privilege('guest', 'own.card', 'SELECT')}), 'f', '
 $n->sql('CREATE SCHEMA t');
 $guest = $m->session(user => 'guest');
 $guest->query('CREATE FUNCTION pg_temp.id() RETURNS int RETURN 1');
-my @sessions = map { $n->session } 1 .. 2;
-my $slot = $m->sql_after_barrier('SELECT applied FROM paxos.status');
-$n->held_back(
-	sub {
-		$sessions[0]->ask('CREATE DOMAIN t.id AS int');
-		$m->await_commands($slot, 1);
-		$sessions[1]->ask('CREATE VIEW aliased AS SELECT t.id FROM t');
-		$m->await_commands($slot, 2);
-	});
-is($_->answer, '', 'concurrent DDL succeeds') for @sessions;
+my $late = $n->session;
+$late->query('SET paxos.row_locks = local; SET paxos.read_consistency = local');
+is($n->overtaken($late, 'CREATE VIEW aliased AS SELECT t.id FROM t', sub { $m->sql('CREATE DOMAIN t.id AS int') }), '', 'concurrent DDL succeeds');
 is($m->sql_after_barrier(q{SELECT to_regclass('aliased')}), 'aliased', 'also on a node with a temporary function of that name');
-$_->close for $guest, @sessions;
+$_->close for $guest, $late;
 
 $n->sql(q{CREATE TABLE grid (id int PRIMARY KEY, a int[]) USING paxos; INSERT INTO grid VALUES (1, '{{1},{2}}')});
 $c->await_equal;
