@@ -56,7 +56,7 @@ cmp_ok(PaxosCluster::now() - $began, '<', 25, 'a rollback does not wait once for
 
 # ---- A lock in each savepoint of a transaction that blocks the learner
 $s->query(join ';', 'BEGIN; TABLE t', map { "SAVEPOINT s; SELECT pg_advisory_xact_lock($_)" } 1 .. 200);
-$n2->sql('TRUNCATE t');
+$n2->sql('SET paxos.row_locks = local; TRUNCATE t');
 is($n1->try(q{SET statement_timeout = '20s'; SELECT paxos_barrier()})->{err}, '', 'the node goes on');
 $n2->poll_sql('SELECT count(*) <= 1 FROM paxos.lock');
 

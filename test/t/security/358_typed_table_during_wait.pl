@@ -16,6 +16,9 @@ CREATE DOMAIN d AS text DEFAULT pg_create_physical_replication_slot('made')::tex
 SQL
 $c->await_equal;
 
+# These sessions must not wait for the apply worker.
+local $ENV{PGOPTIONS} = '-c paxos.read_consistency=local -c paxos.report_read_only=off';
+
 # A new table is committed as soon as that process waits for it.
 sub alter_during_creation
 {
@@ -54,12 +57,13 @@ $n1->sql('CREATE TABLE t (id int PRIMARY KEY, x base) USING paxos', %app);
 $c->await_equal;
 my $s = $n2->session(%app);
 $s->query('BEGIN; CREATE TABLE late (x derived) USING heap; INSERT INTO late VALUES (-1); LOCK v IN ROW EXCLUSIVE MODE');
-$n1->sql(q{SET paxos.ddl = 'all'; ALTER DOMAIN base ADD CONSTRAINT positive CHECK (VALUE > 0)}, %app);
+my $alter_domain = $n1->start_sql(q{SET paxos.ddl = 'all'; ALTER DOMAIN base ADD CONSTRAINT positive CHECK (VALUE > 0)}, %app);
 $n2->poll_sql(q{SELECT count(*) > 0 FROM pg_locks WHERE relation = 'v'::regclass AND NOT granted});
 $from = $n2->log_size;
 $s->query('COMMIT');
 PaxosCluster::poll('the learner has tried it', sub { $n2->log_since($from) =~ /of this node uses|divergence/ });
 $s->query('DROP TABLE late');
+is($n1->finish_sql($alter_domain)->{err}, '', 'ALTER DOMAIN succeeds');
 is($c->same_everywhere(q{SELECT count(*) FROM pg_constraint WHERE conname = 'positive'}, 'ALTER DOMAIN has the same result on all nodes'),
 	1, '... although a local table has violated it');
 done_testing;

@@ -45,7 +45,8 @@ $session->query($_) for 'BEGIN', declare('INSERT INTO t VALUES (-1)'), 'SAVEPOIN
 is(holds('t', 'RowExclusive'), 0, 'a write that is rolled back does not');
 $session->query('COMMIT');
 
-# A keyed statement releases its locks before a deferred trigger runs.
+# A keyed statement releases its locks before a deferred trigger runs.  With a unique key, these are keyed only under local locks.
+$session->query('SET paxos.row_locks = local');
 $session->query('CREATE TEMP TABLE todo (q text); CREATE CONSTRAINT TRIGGER later AFTER INSERT ON todo INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION later()');
 
 sub before_trigger

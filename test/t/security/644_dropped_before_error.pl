@@ -14,6 +14,7 @@ GRANT SELECT (id, n), UPDATE (n) ON card TO app;
 SQL
 my $learner = $n->worker_pid('learner');
 my $session = $n->session(user => 'app');
+$session->query('SET paxos.row_locks = local');    # DDL overtakes its statements
 for my $sql (
 	'UPDATE card SET n = -1 WHERE id = 1',
 	q{SELECT paxos_update_if('card', '{"id": 1}', '{"n": -1}', '{}')},
@@ -27,7 +28,7 @@ for my $sql (
 	$m->poll_sql("SELECT applied > $applied FROM paxos.status");
 	PaxosCluster::stand_still($session->{pid});
 	kill 'CONT', $learner;
-	$m->sql('ALTER TABLE card DROP pin');
+	$m->sql('SET paxos.row_locks = local; ALTER TABLE card DROP pin');
 	$n->sql('SELECT paxos_barrier()');
 	kill 'CONT', $session->{pid};
 	my $error = $session->answer;

@@ -45,7 +45,7 @@ for (
 	$c->await_equal;
 	$n2->sql("CREATE $object $definition", user => 'guest');
 	$n1->sql("INSERT INTO $function VALUES (3, '1')");
-	$n2->poll_sql("SELECT stuck OR EXISTS (SELECT FROM $function WHERE id = 3) FROM paxos.status");
+	$n2->poll_sql("SET paxos.read_consistency = local; SELECT stuck OR EXISTS (SELECT FROM $function WHERE id = 3) FROM paxos.status");
 	like($n2->sql('SELECT stuck_why FROM paxos.status'), qr/cannot use .* of an ordinary role/, "$function: the apply worker does not use $object");
 	is($n2->sql('SELECT is_called FROM geo.secret'), 'f', 'and has evaluated no constraint');
 	$n2->fails("SELECT geo.$function('1')", '42501', qr/ordinary role/, 'nor does a session');

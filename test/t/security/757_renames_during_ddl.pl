@@ -24,6 +24,9 @@ $_->sql(join(';', map {"CREATE SCHEMA $_"} qw(a1 b1 a2 b2 a3 b3)), %app) for $n1
 $n1->sql("CREATE TABLE t (id int PRIMARY KEY) USING paxos; CREATE FUNCTION a1.f1() $DEFINER", %app);
 $n2->sql("CREATE FUNCTION b1.f1() $DEFINER; CREATE FUNCTION b2.f2() $DEFINER", %app);
 
+# These sessions must not wait for the apply worker.
+local $ENV{PGOPTIONS} = '-c paxos.read_consistency=local -c paxos.report_read_only=off';
+
 # The uncommitted rename holds the apply worker between CREATE FUNCTION and ALTER FUNCTION ... OWNER.
 for my $case ([ 1, 'CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION a1.f1()' ],
 	[ 2, "SET paxos.ddl = 'all'; CREATE FUNCTION a2.f2() $DEFINER" ])

@@ -23,6 +23,9 @@ CREATE FUNCTION replaced(c.t) $DEFINER '';
 END
 $c->await_equal;
 
+# These sessions must not wait for the apply worker.
+local $ENV{PGOPTIONS} = '-c paxos.read_consistency=local -c paxos.report_read_only=off';
+
 sub swap_when_worker_waits
 {
 	my ($event, $x, $y) = @_;
