@@ -28,6 +28,7 @@ for my $n ($c->nodes)
 	$n->poll_sql("SHOW paxos.election_timeout", '1min');
 }
 # A command of every node: what their proposers had to settle comes before it.
+$_->sql('ALTER ROLE node SET paxos.notify = off') for $c->nodes;	# or a good call of pg_notify() would be a write
 my $leader = $c->await_followers;
 $_->sql("SELECT paxos_kv_put('from" . $_->id . "', '1')") for $c->nodes;
 $c->await_equal;
