@@ -198,7 +198,7 @@ sub stop_in_last_commit
 		my ($node, $worker) = @_;
 		PaxosCluster::stand_still($node->worker_pid($process));
 		kill 'CONT', $worker;
-		$node->poll_sql(q{SET paxos.transparent_reads = off;
+		$node->poll_sql(q{SET paxos.read_consistency = local;
 			SELECT count(*) FROM pg_stat_activity WHERE backend_type LIKE 'logical%worker' AND wait_event_type = 'Extension'}, 1);
 		other_than($node)->poll_sql(q{SELECT count(*) FROM pg_subscription_rel WHERE srsubstate = 'f'}, 0) if $process eq 'learner';
 	};

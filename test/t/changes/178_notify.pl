@@ -64,13 +64,14 @@ $n1->reload;
 $dead->answer;
 
 # ---- without a majority -----------------------------------------------------------------------------------
+$s->query("BEGIN; UPDATE c SET v = 4 WHERE id = 4; NOTIFY x, 'four'");
 $_->sigstop for $n2, $n3;
-$s->ask("BEGIN; UPDATE c SET v = 4 WHERE id = 4; NOTIFY x, 'four'; COMMIT");
+$s->ask('COMMIT');
 $n1->poll_sql("SELECT wait_event_type = 'Extension' AND query LIKE 'COMMIT%' FROM pg_stat_activity WHERE pid = $s->{pid}");
 # (statement_timeout ends before the commit.)
 my $r = $n1->try("SET lock_timeout = '1s'; NOTIFY b", database => 'other');
 ok($r->{ok}, 'a NOTIFY in another database does not wait for the majority') or diag($r->{err});
-ok($n1->try("SET lock_timeout = '1s'; NOTIFY b")->{ok}, '... nor one in the same');
+ok($n1->try("SET lock_timeout = '1s'; SET paxos.notify = off; NOTIFY b")->{ok}, '... nor one that stays on its node');
 ok(!$s->answered, '... for which the transaction waits still');
 $_->sigcont for $n2, $n3;
 is($s->answer, '', 'it is committed when there is one');

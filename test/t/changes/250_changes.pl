@@ -81,12 +81,12 @@ $n1->sql("INSERT INTO item VALUES (2, 'behind', 1)");
 $c->await_equal;
 is($_->sql($all), $n1->sql($all), 'TRUNCATE and ALTER TABLE: the same on node ' . $_->id) for $n2, $n3;
 
-# Who began before and commits behind would be missing.
+# Who began before and commits behind would be missing.  With cluster-wide locks the call waits for it.
 $n1->sql('CREATE TABLE late (id int PRIMARY KEY) USING paxos');
 $c->await_equal;
 my $s = $n2->session;
 $s->query('BEGIN; INSERT INTO late VALUES (1)');
-my $from = $n1->sql("SELECT paxos_record_changes('late', '1 day')");
+my $from = $n1->sql("SET paxos.row_locks = local; SELECT paxos_record_changes('late', '1 day')");
 like($s->end, qr/40001|could not serialize/, 'a transaction that had changed the table unrecorded has lost');
 is($n2->sql('SELECT count(*) FROM late'), 0, 'and has changed nothing');
 

@@ -1,4 +1,4 @@
-# NOTIFY in a transaction that changes consensus tables is heard on every node, once and in order,
+# NOTIFY is heard on every node, once and in order,
 # however it is said; and neither the learner nor anybody else waits for it.
 #
 # Fails without: a process that notifies in place of the learner (notify/apply.c) ("a NOTIFY that hangs").
@@ -83,7 +83,7 @@ hears('a CTE', $n1, "WITH w AS (UPDATE c SET v = 7 WHERE id > 7 RETURNING id) SE
 hears('twice in a transaction, and in two', $n1, [ ("BEGIN; $change; NOTIFY x, 'a'; NOTIFY x, 'b'; NOTIFY x, 'a'; COMMIT") x 2 ], 'a, b, a, b');
 hears('savepoints', $n1, "BEGIN; $change; NOTIFY x, 'a'; SAVEPOINT s; NOTIFY x, 'b'; NOTIFY x, 'a'; SAVEPOINT t; NOTIFY x, 'c'; RELEASE t; ROLLBACK TO s; NOTIFY x, 'd'; COMMIT", 'a, d');
 hears('ROLLBACK', $n1, "BEGIN; $change; NOTIFY x, 'a'; ROLLBACK", '');
-hears('nothing changed', $n1, [ "NOTIFY x, 'a'", "SELECT pg_notify('x', 'b')", "BEGIN; SELECT v FROM c; NOTIFY x, 'c'; COMMIT" ], '', 'a, b, c');
+hears('nothing changed', $n1, [ "NOTIFY x, 'a'", "SELECT pg_notify('x', 'b')", "BEGIN; SELECT v FROM c; NOTIFY x, 'c'; COMMIT" ], 'a, b, c');
 hears('off', $n1, "SET paxos.notify = off; BEGIN; $change; NOTIFY x, 'a'; SET LOCAL paxos.notify = on; NOTIFY x, 'b'; SELECT quiet('c'); COMMIT", 'b', 'a, b, c');
 hears('in the order of the log', $n1, [ map { "BEGIN; $change; NOTIFY x, '$_'; COMMIT" } 1 .. 30 ], join(', ', 1 .. 30));
 
@@ -110,6 +110,7 @@ is($c->same_everywhere("SELECT count(*), sum(length(t)) FROM large", 'rows'), '5
 # ---- a statement that is repeated -------------------------------------------------------------------
 my $applied = $n1->sql('SELECT applied FROM paxos.status');
 my $s = $n1->session;
+$s->query('SET paxos.read_consistency = local; SET paxos.row_locks = local');    # or it would wait, and not conflict
 $n1->held_back(sub {
 	$n2->sql('SET paxos.notify = off; INSERT INTO job VALUES (3)');
 	$s->ask('INSERT INTO job SELECT max(id) + 1 FROM job RETURNING id');

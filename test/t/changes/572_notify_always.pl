@@ -1,4 +1,4 @@
-# In a replicated database, NOTIFY reaches all nodes even if its transaction changes no table.
+# NOTIFY reaches all nodes even if its transaction changes no table.
 #
 # Fails without: propose_notifications() in writeset/propose.c.
 use strict;
@@ -37,10 +37,6 @@ sub delivers
 	return is(received($n1) . ' | ' . received($n2), "$here | $there", $name);
 }
 
-delivers('by default, it stays on its node', "NOTIFY x, 'a'", 'a', '');
-delivers('the setting works by itself', "SET paxos.notify_always = on; NOTIFY x, 'a'", 'a', 'a');
-
-$n1->sql('SELECT paxos_replicate_new_objects()');
 delivers('NOTIFY by an ordinary role', "NOTIFY x, 'a'", 'a', 'a', user => 'app');
 delivers('pg_notify(), without duplicates', "SELECT pg_notify('x', p) FROM unnest('{a,b,a}'::text[]) p", 'a b', 'a b');
 delivers("a transaction that is $_", "BEGIN $_; SELECT * FROM shared; NOTIFY x, 'a'; COMMIT", 'a', 'a')
@@ -59,6 +55,6 @@ ok($c->await_equal($n1, $n2), 'the nodes are equal');
 
 $_->stop for $n2, $witness;
 like($n1->try("SET paxos.statement_timeout = '200ms'; NOTIFY x, 'a'")->{err}, qr/57P03|40003/, 'without a majority, it fails like a write');
-ok($n1->sql("SET paxos.notify_always = off; LISTEN x; NOTIFY x, 'a'"), '... unless the setting is off');
+ok($n1->sql("SET paxos.notify = off; LISTEN x; NOTIFY x, 'a'"), '... unless paxos.notify is off');
 
 done_testing();

@@ -79,13 +79,13 @@ is_free('free again');
 like($a->query('SELECT pg_advisory_unlock(1)'), qr/WARNING.*you don't own a lock of type ExclusiveLock\n(?:.*\n)*f$/, 'what one has not is not given back');
 is($n1->sql('SELECT pg_advisory_lock(NULL) IS NULL'), 't', 'null is no lock');
 
-# An exclusive one can become a shared one, and not the other way round.
+# An exclusive one can become a shared one, and exclusive again.
 $a->query('SELECT pg_advisory_lock(2), pg_advisory_lock_shared(2)');
 is(free(2, '_shared'), 'f', 'exclusive and shared');
 $a->query('SELECT pg_advisory_unlock(2)');
 is(free(2, '_shared') . free(2), 'tf', 'then shared alone');
-like($a->query('SELECT pg_advisory_lock(2)'), qr/0A000/, 'and not exclusive again');
-$a->query('SELECT pg_advisory_unlock_shared(2)');
+is($a->query('SELECT pg_advisory_lock(2)') . free(2, '_shared'), 'f', 'and exclusive again');
+$a->query('SELECT pg_advisory_unlock(2), pg_advisory_unlock_shared(2)');
 is_free('free again', 2);
 
 # ---- all that ends them ----------------------------------------------------------------------------

@@ -83,7 +83,7 @@ $_->sigstop for $n, $other;
 $leader->poll_sql("SELECT count(*) FROM pg_stat_activity WHERE pid = $own->{pid}", 0);
 pass('a connection ends when its node cannot vouch for its session');
 is($stays->query('SELECT 1'), 1, 'unless it is to stay');
-$leader->poll_sql("SELECT vouched = '0' FROM paxos.sessions WHERE session = $waited");
+$leader->poll_sql("SET paxos.read_consistency = local; SELECT vouched = '0' FROM paxos.sessions WHERE session = $waited");
 is($leader->sql("SELECT paxos_session_keep($waited)"), '00:00:00', 'a client is told that nothing is certain');
 my $until = $now->() + 2 * $T;
 PaxosCluster::poll('more than a time to live passes', sub { $now->() > $until });

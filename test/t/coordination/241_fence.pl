@@ -74,7 +74,7 @@ for my $how (sort keys %ending)
 		$s->ask('COMMIT');
 		$n1->await_commands($applied);
 		kill 'CONT', $learner;
-		like($s->answer, qr/40001/, "a lock that $how: table $table is not changed behind it");
+		like($s->answer, $how =~ /session/ ? $lost : qr/40001/, "a lock that $how: table $table is not changed behind it");
 		is($n3->sql_after_barrier("SELECT v FROM $table WHERE id = $row"), 0, 'as one can see');
 		is($n3->sql("SELECT count(*) FROM paxos.lock WHERE token = $lock"), $how =~ /session/ ? 1 : 0, 'its row');
 	}

@@ -31,7 +31,7 @@ $n3->poll_sql("SELECT held FROM paxos.locks WHERE session = $id");
 $c->cut([3], [1, 2]);
 my $got = $n2->sql("SELECT paxos_lock('a', '5min', $next)");
 like($got, qr/^\d+$/, 'another one gets the lock');
-is($n3->sql("SELECT held FROM paxos.locks WHERE session = $id"), 't', 'which the node that is cut off cannot know');
+is($n3->sql("SET paxos.read_consistency = local; SELECT held FROM paxos.locks WHERE session = $id"), 't', 'which the node that is cut off cannot know');
 kill 'CONT', $s->{pid};
 my $event = $n3->sql('SHOW server_version_num') >= 170000 ? 'PaxosLock' : 'Extension';
 $n3->poll_sql("SELECT wait_event = '$event' OR state = 'idle' FROM pg_stat_activity WHERE pid = $s->{pid}");

@@ -29,6 +29,7 @@ my $living = "SELECT count(*) FROM paxos.session WHERE ended = ''";
 my $proposer = $judge->worker_pid('proposer');
 my @keepers = map { $_->worker_pid('keeper') } $leader, $n;
 my $s = $judge->session;
+$s->query('SET paxos.read_consistency = local');
 
 sub judge_is_late
 {

@@ -8,7 +8,7 @@ use Test::More;
 my $node = PaxosCluster->new(nodes => 1)->node(1);
 for my $call ('paxos_lock(%)', 'paxos_session_open(label => %)', q{pg_notify('c', %)}, q{pg_notify(%, '')})
 {
-	$node->fails('SET paxos.notify_always = on; SELECT ' . $call =~ s/%/(-1)::"char"::bpchar::text/r, '22021', qr/invalid byte sequence/, $call);
+	$node->fails('SELECT ' . $call =~ s/%/(-1)::"char"::bpchar::text/r, '22021', qr/invalid byte sequence/, $call);
 }
 
 $node->fails(q{SELECT paxos_session_open('2s', repeat('x', 4000000))},

@@ -1,10 +1,11 @@
 # Large writes and DDL that involve leases do not conflict with the transactions of other leases (src/writeset/lease_keys.c).
+# With paxos.row_locks = local, under which transactions of different nodes conflict instead of waiting.
 use strict;
 use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 2, conf => 'paxos.parallel_apply_threshold = -1');
+my $c = PaxosCluster->new(nodes => 2, conf => "paxos.row_locks = local\npaxos.parallel_apply_threshold = -1");
 my ($n1, $n2) = $c->nodes;
 $n1->sql($_)
   for 'CREATE TABLE small (n int) USING paxos', 'CREATE TABLE large (lease bigint REFERENCES paxos.session ON DELETE CASCADE) USING paxos',

@@ -9,7 +9,8 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 3);
+# On a node that is half an election timeout behind, DDL would wait before it is sent.
+my $c = PaxosCluster->new(nodes => 3, conf => "paxos.election_timeout = '30s'");
 my ($n1, $n2, $n3) = $c->nodes;
 $n1->sql($_)
   for 'CREATE TABLE t (id int PRIMARY KEY, n int) USING paxos',
@@ -29,6 +30,8 @@ sub write_late
 	my ($name, $lock, $write, $check) = @_;
 	my $holder = $n1->session;
 	$key++;
+
+	$holder->query('SET paxos.read_consistency = local');
 
 	# The first write set after a restart would wait until the node has caught up.
 	$holder->query('UPDATE t SET n = n WHERE id > 100');
@@ -58,9 +61,9 @@ write_late('block', 'BEGIN; SELECT pg_advisory_xact_lock', 'DELETE FROM t WHERE 
 write_late('paxos_cas()', $lock, $cas);
 write_late('paxos_txn()', $lock,
 	q{SELECT paxos_txn('[]', '[{"op": "delete", "table": "t", "key": {"id": 8}}]')});
-write_late('DDL', $lock, 'CREATE INDEX late ON t (n)', "SELECT to_regclass('late') IS NULL");
-write_late('setval()', $lock, "SELECT setval('numbered_id_seq', 100000)",
-	'SELECT last_value < 100000 OR inet_server_port() = ' . "$n1->{port} FROM numbered_id_seq");
+# A cluster-wide table lock would wait for the learner.
+write_late('DDL', "SET paxos.row_locks = local; $lock", 'CREATE INDEX late ON t (n)', "SELECT to_regclass('late') IS NULL");
+write_late('setval()', $lock, "SELECT setval('numbered_id_seq', 100000)", 'SELECT last_value < 100000 FROM numbered_id_seq');
 
 is($n2->sql($cas), 't', 'the request id of a fenced write can be used again');
 

@@ -1,4 +1,4 @@
-# A shared advisory lock becomes exclusive (paxos.advisory_lock_upgrade).
+# A shared advisory lock becomes exclusive.
 #
 # Fails without each of these:
 #	a pending upgrade blocks later sharers (follows_upgrade) ("new sharers")
@@ -11,7 +11,7 @@ use PaxosCluster;
 use PaxosDeadlock;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 3, conf => "paxos.advisory_lock_upgrade = on\n");
+my $c = PaxosCluster->new(nodes => 3);
 $c->await_followers;
 my ($n1, $n2, $n3) = my @n = $c->nodes;
 my ($s1, $t1, $s2, $s3) = my @sessions = map { session_on($_) } $n1, $n1, $n2, $n3;
@@ -28,8 +28,6 @@ sub release_all
 }
 
 $s1->query($share);
-like($s1->query("BEGIN; SET LOCAL paxos.advisory_lock_upgrade = off; $try"), qr/0A000.*advisory_lock_upgrade/s, 'the setting can reject it');
-$s1->query('ROLLBACK');
 is($s1->query($try) . available(), 'tff', 'the only sharer upgrades at once');
 is($s1->query($unlock) . available(), 'ttf', 'unlocking leaves the shared lock');
 $s1->query('BEGIN; SELECT pg_advisory_xact_lock(1)');

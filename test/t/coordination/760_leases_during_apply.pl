@@ -25,13 +25,13 @@ my $lease = $busy->sql('SELECT paxos_session_open()');
 my $blocker = $busy->session;
 $blocker->query('BEGIN; UPDATE t SET n = 1 WHERE id = 1');
 PaxosCluster::stand_still($blocker->{pid});
-$leader->sql('UPDATE t SET n = 2 WHERE id = 1');
+$leader->sql('SET paxos.row_locks = local; UPDATE t SET n = 2 WHERE id = 1');
 my $slot = $leader->sql('SELECT paxos_barrier()');
 my $first = $leader->sql($beat);
 
 # More batches than the proposer has room for.
 my $writer = $busy->session;
-$writer->query(q{SET paxos.statement_timeout = '30ms';} . 'UPDATE t SET n = n + 1 WHERE id = 2;' x 40);
+$writer->query(q{SET paxos.row_locks = local; SET paxos.statement_timeout = '30ms';} . 'UPDATE t SET n = n + 1 WHERE id = 2;' x 40);
 
 $leader->sql("SELECT paxos_session_close(session) FROM paxos.locks WHERE name = 'pg_advisory_lock(2)'");
 ok(is_gone($killed), 'a session that has ended in the log is not renewed');

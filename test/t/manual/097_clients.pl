@@ -60,17 +60,17 @@ $n[1]->poll_sql('SELECT count(*) FROM paxos.locks', 0);
 	$holder->close;
 }
 
-my $fresh = block('ALTER ROLE migrator');
-$_->sql($fresh) for @n;
-is($n[1]->sql('SHOW paxos.read_consistency', user => 'migrator'), 'linearizable', 'it reads what is newest');
-
-# ---- several hosts: the first is down ------------------------------------------------------------
-my $hosts = block('host=db1') =~ s/\s+\z//r;
-$n[0]->stop;
+# ---- a list of hosts ---------------------------------------------------------------------------------
+my ($hosts) = $page =~ /^\| libpq \| `(host=.*?)` \|$/m or die "docs/clients.md has no list of hosts\n";
 my $ports = join ',', map { $_->{port} } @n;
 $hosts =~ s/host=\S+ dbname=app/host=127.0.0.1,127.0.0.1,127.0.0.1 port=$ports dbname=postgres user=postgres/;
-is(qx{'$PaxosCluster::BINDIR/psql' -XAtc 'SHOW port' '$hosts'}, "$n[1]->{port}\n", 'the second answers in its place');
-$n[0]->start;
+my $connect = "'$PaxosCluster::BINDIR/psql' -XAtc 'SHOW port' '$hosts' 2>&1";
+$n[0]->stop;
+$c->await_followers;
+is(qx{$connect}, "$n[1]->{port}\n", 'the second answers if the first is down');
+$n[2]->stop;
+like(qx{$connect}, qr/port $n[1]->{port} failed: session is read-only/, 'a node without a majority is skipped');
+$_->start for @n[ 0, 2 ];
 $c->await_followers;
 
 # ---- settings of one transaction ---------------------------------------------------------------------

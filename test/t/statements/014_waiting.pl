@@ -2,15 +2,16 @@
 # sequences, or DDL at an earlier slot and the session would wait for each other
 # unseen (guards the relation_close() before paxos_submit() and
 # release_sequences() in keyed/columns.c).
+# With paxos.row_locks = local.  Otherwise DDL keeps its locks, and other DDL waits for it.
 use strict;
 use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 3, conf => "paxos.connect_timeout = '100ms'");
+my $c = PaxosCluster->new(nodes => 3, conf => "paxos.row_locks = local\npaxos.connect_timeout = '100ms'");
 $c->await_followers;
 my ($n1, $n2, $n3) = $c->nodes;
-$n1->sql("CREATE TABLE t (id serial PRIMARY KEY, ident bigint GENERATED ALWAYS AS IDENTITY, v int) USING paxos");
+$n1->sql("SET paxos.sequences = interleaved; CREATE TABLE t (id serial PRIMARY KEY, ident bigint GENERATED ALWAYS AS IDENTITY, v int) USING paxos");
 $c->await_equal;
 
 my %statement = (
@@ -30,10 +31,10 @@ my $waiting = 0;
 for my $what (sort keys %statement)
 {
 	my $s = $session{$what} = $n1->session;
-	$s->query("SET paxos.statement_timeout = 0");
+	$s->query("SET paxos.statement_timeout = 0; SET paxos.read_consistency = local");
 	$s->ask($statement{$what});
 	$n1->poll_sql("SELECT queue_cells FROM paxos.stats", ++$waiting);
-	is($n1->sql("SELECT string_agg(relation::regclass || ' ' || mode, ', ') FROM pg_locks WHERE pid = $s->{pid} AND locktype = 'relation'"
+	is($n1->sql("SET paxos.read_consistency = local; SELECT string_agg(relation::regclass || ' ' || mode, ', ') FROM pg_locks WHERE pid = $s->{pid} AND locktype = 'relation'"
 		  . " AND relation IN (SELECT relid FROM paxos.tables UNION SELECT indexrelid FROM pg_index JOIN paxos.tables ON relid = indrelid"
 		  . " UNION SELECT oid FROM pg_class WHERE relkind = 'S')"),
 		'', "$what waits and holds nothing");

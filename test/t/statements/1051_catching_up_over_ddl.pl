@@ -39,7 +39,7 @@ my @sessions = map { $n3->session } @cases;
 
 $c->cut([3], [ 1, 2 ]);
 $n1->sql(<<'END');
-SET paxos.table_locks = local;
+SET paxos.row_locks = local;
 BEGIN;
 CREATE TABLE job1 PARTITION OF job FOR VALUES IN (1);
 DROP TABLE job1;
@@ -67,7 +67,7 @@ is($patient->answer, 1, 'a statement that is planned after the wait succeeds');
 $n3->poll_sql('SELECT can_write FROM paxos_health()');
 my ($reader) = @sessions;
 is($reader->query('BEGIN; SELECT count(*) FROM parent'), 1, 'the session works when the node has caught up');
-$n1->sql('SET paxos.table_locks = local; DROP TABLE parent');
+$n1->sql('SET paxos.row_locks = local; DROP TABLE parent');
 $c->await_equal;
 like($reader->query('SELECT 1'), qr/ERROR:  40001/, 'and DDL that cancels it is a conflict again');
 

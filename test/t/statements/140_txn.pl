@@ -78,20 +78,20 @@ $_->sql("SELECT paxos_barrier()") for @n;
 is($_->sql("SELECT count(*), count(DISTINCT n) FROM counter WHERE what LIKE 'seat%'"), '2|1', "both seats are one client's, on node $_->{number}") for @n;
 
 # An ordinary transaction that changed one of its rows, here or elsewhere, was overtaken (and
-# may have been ended for it); one of the rows it only looked at was not.
+# may have been ended for it); one of the rows it only looked at was not.  With cluster-wide locks the call would wait.
 for my $n ($n[0], $n[1])
 {
 	$n[0]->sql("UPDATE purse SET balance = 50 WHERE id IN (1, 2)");
 	$_->sql("SELECT paxos_barrier()") for @n;
 	my $s = $n->session;
-	$s->query("BEGIN");
+	$s->query("BEGIN; SET paxos.row_locks = local");
 	$s->query("UPDATE purse SET balance = balance + 1 WHERE id = 1");
 	$n[2]->sql(q{SELECT paxos_txn('[]', '[{"op": "update", "table": "purse", "key": {"id": 1}, "set": {"balance": 7}}]')});
 	like($s->end, qr/40001/, 'who changed a row that paxos_txn() has changed since is told so');
 	$_->sql("SELECT paxos_barrier()") for @n;
 	is($_->sql("SELECT balance FROM purse WHERE id = 1"), '7', "and has changed nothing, on node $_->{number}") for @n;
 	$s = $n->session;
-	$s->query("BEGIN");
+	$s->query("BEGIN; SET paxos.row_locks = local");
 	$s->query("UPDATE purse SET balance = balance + 1 WHERE id = 2");
 	like($n[2]->sql(q{SELECT paxos_txn('[{"table": "purse", "key": {"id": 2}, "where": {"balance": 50}}]', '[{"op": "get", "table": "purse", "key": {"id": 2}}, {"op": "update", "table": "counter", "key": {"what": "made"}, "set": {"n": 0}}]')}),
 		qr/"succeeded": true/, 'a guard sees what is decided');
@@ -102,13 +102,14 @@ for my $n ($n[0], $n[1])
 # the keys that paxos_txn() changed and by no others.
 my $learner = $n[1]->sql("SELECT pid FROM pg_stat_activity WHERE backend_type = 'paxos learner'");
 my $s = $n[1]->session;
+$s->query('SET paxos.read_consistency = local');
 for my $case ([1, 7, qr/40001/, 'overtaken on its way'], [2, 52, qr/^$/, 'a row only looked at does not overtake'])
 {
 	my ($id, $balance, $answer, $name) = @$case;
 	PaxosCluster::stand_still($learner);
 	$n[0]->sql(q{SELECT paxos_txn('[{"table": "purse", "key": {"id": 2}}]', '[{"op": "update", "table": "purse", "key": {"id": 1}, "set": {"balance": 7}}, {"op": "get", "table": "purse", "key": {"id": 2}}]')});
 	my $applied = $n[0]->sql("SELECT applied FROM paxos.replicated");
-	$s->query("BEGIN");
+	$s->query("BEGIN; SET paxos.row_locks = local");
 	$s->query("UPDATE purse SET balance = balance + 1 WHERE id = $id");
 	$s->ask("COMMIT");
 	$n[0]->await_commands($applied);

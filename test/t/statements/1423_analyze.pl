@@ -47,7 +47,7 @@ $n2->poll_sql(q{SELECT reltuples FROM pg_class WHERE relname = 'loaded'}, 700);
 pass('a table that the transaction has created, filled and renamed');
 
 $_->stop for $n2, $n3;
-is($n1->try('SET paxos.transparent_reads = off; SET paxos.read_consistency = local; ANALYZE sale')->{err}, '', 'it needs no majority');
+is($n1->try('SET paxos.read_consistency = local; ANALYZE sale')->{err}, '', 'it needs no majority');
 $n2->start;
 $n1->poll_sql('SELECT count(*) = 1 FROM missed');
 $n1->sql('ANALYZE');

@@ -1,5 +1,6 @@
 # A statement that stands in no block never hears 40001 for what the server can repeat: one client
 # that goes from node to node, many that meet on the same rows, and every form of statement.
+# With local locks and reads, under which statements conflict instead of waiting.
 #
 # Fails without each of these:
 #	what an attempt has measured is shown (hand_over_measures) ("EXPLAIN ANALYZE")
@@ -10,7 +11,7 @@ use PaxosCluster;
 use PaxosWire qw(parse bind_portal execute sync_point);
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 3, conf => "shared_preload_libraries = 'auto_explain, paxos_ext'\n");
+my $c = PaxosCluster->new(nodes => 3, conf => "paxos.row_locks = local\npaxos.read_consistency = local\nshared_preload_libraries = 'auto_explain, paxos_ext'\n");
 $c->await_leader;
 my @n = $c->nodes;
 $n[0]->sql($_) for (

@@ -1,5 +1,6 @@
 # Where a lone statement is not repeated, or is and somebody else has to be thought of: its client who
 # does not read, the rest of the node, whoever cancels it, a node that has just come back.
+# With paxos.row_locks = local, under which statements conflict instead of waiting.
 #
 # Fails without each of these:
 #	a statement waits for what becomes of a set that it has left to the log (was_applied_without_us)
@@ -20,7 +21,7 @@ use PaxosCluster;
 use PaxosWire qw(parse bind_portal execute sync_point);
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 3, conf => "shared_preload_libraries = 'pg_stat_statements, paxos_ext'\n");
+my $c = PaxosCluster->new(nodes => 3, conf => "paxos.row_locks = local\nshared_preload_libraries = 'pg_stat_statements, paxos_ext'\n");
 $c->await_leader;
 my @n = $c->nodes;
 $n[0]->sql($_) for (
@@ -52,6 +53,7 @@ my $leader = $c->await_followers;
 my ($away) = grep { $_ != $leader } @n;
 $leader->sql($_) for 'CREATE TABLE wide (id int PRIMARY KEY, n int) USING paxos', 'INSERT INTO wide SELECT i, 0 FROM generate_series(1, 300) i';
 my $long = PaxosWire->new($away);
+$long->simple('SET paxos.read_consistency = local');
 $away->sql('SELECT paxos_barrier()');	# or it would not know yet, once it stands still, that it has missed nothing
 for ([ 'n >= 0', 'has lost' ], [ 'n < 0', 'has not' ])
 {
@@ -174,7 +176,7 @@ $n[2]->stop;
 $n[0]->sql("INSERT INTO item SELECT i, 'late' || i FROM generate_series(5000 + 500 * $_, 5499 + 500 * $_) i") for 1 .. 10;
 $n[0]->sql("INSERT INTO item VALUES (20000, 'last')");
 $n[2]->start;
-is($n[2]->try("WITH u AS (UPDATE item SET n = n + 1 WHERE k = 'last' RETURNING n) SELECT n FROM u")->{out}, 1, 'a node that has come back sees what it has missed');
+is($n[2]->try("SET paxos.read_consistency = local; WITH u AS (UPDATE item SET n = n + 1 WHERE k = 'last' RETURNING n) SELECT n FROM u")->{out}, 1, 'a node that has come back sees what it has missed');
 
 
 # ---- no cluster at hand ----------------------------------------------------------------

@@ -105,15 +105,19 @@ sub overtake
 	return $answer;
 }
 my $add = "UPDATE acc SET v = v + 1 WHERE id = 2";
+my $local = 'SET paxos.row_locks = local';
 is(overtake($add, '', "INSERT INTO ord (acc) VALUES (2)"), '', 'a child comes while its parent changes');
 is(overtake("UPDATE mail SET v = v + 1 WHERE id = 1", '', "INSERT INTO read VALUES (1, 1)"), '', 'though another key is an expression');
 is(overtake("UPDATE low SET v = v + 1 WHERE id = 1", '', "INSERT INTO of_low VALUES (1, 1)"), '', 'or the parent is a partition');
-is(overtake($add, '', "INSERT INTO tag (code) VALUES ('c2')"), '', 'with a deferred key');
+is(overtake($add, '', $local, 'SET paxos.read_consistency = local', "INSERT INTO tag (code) VALUES ('c2')"),
+	'', 'with a deferred key, whose check does not wait for the learner');
 is(overtake($add, 'ISOLATION LEVEL REPEATABLE READ', "SELECT count(*) FROM acc", "INSERT INTO ord (acc) VALUES (2)"), '', 'in REPEATABLE READ');
 like(overtake($add, 'ISOLATION LEVEL SERIALIZABLE', "SELECT v FROM acc WHERE id = 2", "INSERT INTO ord (acc, n) VALUES (2, 1)"), qr/40001/, 'but not who has read it in SERIALIZABLE');
-like(overtake($add, '', "SELECT FROM acc WHERE id = 2 FOR SHARE", "INSERT INTO ord (acc) VALUES (2)"), qr/40001/, 'nor has locked it FOR SHARE');
-like(overtake($add, '', "DELETE FROM acc WHERE id = 2 AND NOT EXISTS (SELECT FROM ord WHERE acc = 2)", "UPDATE acc SET code = 'c2' WHERE id = 2"), qr/40001/, 'nor changes the row');
-like(overtake("UPDATE acc SET code = 'd3' WHERE id = 3", '', "INSERT INTO ord (acc) VALUES (3)"), qr/40001/, 'and a change of a key is one still');
+
+# With cluster-wide locks, the change of the parent would wait for these.
+like(overtake($add, '', $local, "SELECT FROM acc WHERE id = 2 FOR SHARE", "INSERT INTO ord (acc) VALUES (2)"), qr/40001/, 'nor has locked it FOR SHARE');
+like(overtake($add, '', $local, "DELETE FROM acc WHERE id = 2 AND NOT EXISTS (SELECT FROM ord WHERE acc = 2)", "UPDATE acc SET code = 'c2' WHERE id = 2"), qr/40001/, 'nor changes the row');
+like(overtake("UPDATE acc SET code = 'd3' WHERE id = 3", '', $local, "INSERT INTO ord (acc) VALUES (3)"), qr/40001/, 'and a change of a key is one still');
 
 # The learner changes the row while sessions of its node have it locked.
 my $s = $n2->session;
@@ -123,13 +127,13 @@ $c->await_equal;
 is($s->query("SELECT v FROM acc WHERE id = 4"), 3, 'a locked parent changes');
 $n1->sql("UPDATE acc SET v = v + 1 WHERE id = 4");
 is($s->end, '', 'and its child comes');
-$s->query($_) for 'BEGIN', "SELECT FROM acc WHERE id = 4 FOR NO KEY UPDATE";
+$s->query($_) for 'BEGIN', $local, "SELECT FROM acc WHERE id = 4 FOR NO KEY UPDATE";
 $n1->sql("UPDATE acc SET v = v + 1 WHERE id = 4");
 $c->await_equal;
 like($s->end, qr/40001/, 'who has a stronger lock makes way');
 
 # Nothing is repeated, so it is not late in REPEATABLE READ either.
-$s->query("SET default_transaction_isolation = 'repeatable read'");
+$s->query("SET paxos.read_consistency = local; SET default_transaction_isolation = 'repeatable read'");
 $c->await_equal;
 my $learner = $n2->worker_pid('learner');
 PaxosCluster::stand_still($learner);
@@ -155,16 +159,13 @@ my %late = (
 	"UPDATE p SET k = k, v = 4 WHERE id = 4" => qr/\A\z/,
 	"INSERT INTO p VALUES (10, 10)" => qr/\A\z/);
 my @sent = map { [ $_, $n2->session ] } sort keys %late;
-$learner = $n2->worker_pid('learner');
-PaxosCluster::stand_still($learner);
-$n1->sql("ALTER TABLE q ADD FOREIGN KEY (k) REFERENCES p (k)");
-for (@sent)
-{
-	$applied = $n1->sql("SELECT applied FROM paxos.replicated");
-	$_->[1]->ask($_->[0]);
-	$n1->poll_sql("SELECT applied > $applied FROM paxos.replicated");
-}
-kill 'CONT', $learner;
+$_->[1]->query($local) for @sent;
+my $proposer = $n2->worker_pid('proposer');
+PaxosCluster::stand_still($proposer);
+$_->[1]->ask($_->[0]) for @sent;
+$n2->poll_sql('SELECT queue_cells >= ' . @sent . ' FROM paxos.stats');
+$n1->sql("$local; ALTER TABLE q ADD FOREIGN KEY (k) REFERENCES p (k)");
+kill 'CONT', $proposer;
 for (@sent)
 {
 	like($_->[1]->answer, $late{ $_->[0] }, "on its way: $_->[0]");

@@ -46,7 +46,7 @@ like($s->query("SELECT $_"), qr/22021/x, "a zero byte is rejected: $_")
 
 $s->ask('INSERT INTO t VALUES (3)');
 $n1->poll_sql("SELECT wait_event = 'PgSleep' OR state = 'idle' AND query ~ '3' FROM pg_stat_activity WHERE pid = $s->{pid}");
-$n2->sql('UPDATE u SET n = 1 WHERE id = 0');
+$n2->sql('SET paxos.row_locks = local; UPDATE u SET n = 1 WHERE id = 0');
 is($s->answer, '', 'a conflict in a deferred trigger is retried, and leaves no temporary file open');
 is($n2->sql_after_barrier('SELECT count(*) FROM t JOIN child USING (id) JOIN parent USING (id)'),
 	3, 'the other node has the rows of the triggers');

@@ -1,11 +1,12 @@
 # The retry of an autocommit statement is not visible to its client: not in the advisory locks that
 # the session holds afterwards, and not in statements that have no use for a retry.
+# With paxos.row_locks = local, under which transactions of different nodes conflict instead of waiting.
 use strict;
 use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 2);
+my $c = PaxosCluster->new(nodes => 2, conf => "paxos.row_locks = local");
 my ($n1, $n2) = $c->nodes;
 $n1->sql('CREATE TABLE t (id int PRIMARY KEY, n int) USING paxos; INSERT INTO t VALUES (1, 0)');
 $c->await_equal;

@@ -117,7 +117,7 @@ $n->fails('SELECT with_sequence()', '0A000', qr/consensus tables and local/, 'a 
 $n->sql($_) for 'DROP EXTENSION file_fdw CASCADE', 'SELECT paxos_replicate_database()';
 $n->sql('CREATE TABLE aside (id int PRIMARY KEY); CREATE VIEW front AS SELECT id FROM item');
 $n->sql('CREATE RULE r AS ON INSERT TO front DO INSTEAD INSERT INTO item (id) VALUES (new.id)');
-my $LOCAL = 'SET paxos.table_locks = local; SET paxos.read_consistency = local; SET paxos.transparent_reads = off; SET paxos.row_locks = local';
+my $LOCAL = 'SET paxos.read_consistency = local; SET paxos.row_locks = local';
 is( overtaken(
 		"$LOCAL; ALTER TABLE item ADD later int",
 		"$LOCAL; PREPARE a AS INSERT INTO aside VALUES (1)\\; PREPARE b AS INSERT INTO front SELECT 300 FROM generate_series(1, 1); EXECUTE b;"

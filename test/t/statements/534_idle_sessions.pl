@@ -1,4 +1,4 @@
-# In a replicated database the extension awaits a client's next request in place of PostgreSQL
+# The extension awaits a client's next request in place of PostgreSQL
 # (hooks/client_message.c).  An idle session must behave as it always does.
 use strict;
 use warnings;
@@ -34,7 +34,7 @@ $client->simple($_) for 'SELECT pg_stat_force_next_flush()', 'INSERT INTO counte
 ok($n1->poll_sql(q{SELECT n_tup_ins FROM pg_stat_user_tables WHERE relname = 'counted'}, 1), 'statistics are flushed');
 
 $client->simple('BEGIN; SELECT v FROM t WHERE id = 1');
-$n2->sql('SET paxos.table_locks = local; TRUNCATE t');
+$n2->sql('SET paxos.row_locks = local; TRUNCATE t');
 $n1->poll_sql("SELECT state FROM pg_stat_activity WHERE pid = $client->{pid}", 'idle in transaction (aborted)');
 is(join('|', $client->simple('COMMIT')), 'ERROR 40001|I', 'a transaction that blocks the log is aborted, and keeps its connection');
 

@@ -1,5 +1,6 @@
 # Ordinary transactions on consensus tables, from three nodes.  (A session in the way is told so at
 # its next statement, not ended.)
+# With paxos.row_locks = local, under which transactions of different nodes conflict instead of waiting.
 #
 # Fails without each of these:
 #	a verdict that lets a set lose; keyed operations leave their keys in the window ("what was first
@@ -11,7 +12,7 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 3, conf => "paxos.yield_timeout = '20s'\n");
+my $c = PaxosCluster->new(nodes => 3, conf => "paxos.row_locks = local\npaxos.yield_timeout = '20s'\n");
 $c->await_leader;
 my @n = $c->nodes;
 $n[0]->sql("CREATE TABLE account (id int PRIMARY KEY, owner text UNIQUE, balance int NOT NULL CHECK (balance >= 0), note text) USING paxos");
@@ -45,6 +46,7 @@ everywhere("SELECT string_agg(id || ':' || balance || ':' || note, ' ' ORDER BY 
 
 # First committer wins.
 my @s = map { $_->session } @n;
+$s[1]->query('SET paxos.read_consistency = local');
 $s[0]->query("BEGIN");
 $s[1]->query("BEGIN");
 $s[0]->query("UPDATE account SET balance = balance + 10 WHERE id = 3");

@@ -42,7 +42,7 @@ sub committing
 my ($s, $pid, $learner) = committing(1, 201);
 kill 'INT', $pid;
 like($s->answer, qr/40003.*outcome of the transaction.*all or none/s, 'cancelled after it was sent: unknown');
-is($n[0]->sql("SELECT balance FROM account WHERE id = 1"), '100', 'the session has rolled back');
+is($n[0]->sql("SET paxos.read_consistency = local; SELECT balance FROM account WHERE id = 1"), '100', 'the session has rolled back');
 kill 'CONT', $learner;
 everywhere("SELECT balance FROM account WHERE id = 1", '201', 'and it was done');
 $s->close;
@@ -54,7 +54,7 @@ kill 'CONT', $learner;
 $n[0]->poll_sql("SELECT state <> 'x' FROM pg_stat_activity WHERE pid = $pid");
 PaxosCluster::poll('the turn is withdrawn', sub {
 	$n[0]->sql("SELECT count(*) FROM pg_locks WHERE pid = $learner AND locktype = 'relation' AND relation = 'account'::regclass") > 0
-	  || $n[0]->sql("SELECT balance FROM account WHERE id = 2") == 202 });
+	  || $n[0]->sql("SET paxos.read_consistency = local; SELECT balance FROM account WHERE id = 2") == 202 });
 kill 'CONT', $pid;
 like($s->answer, qr/40003|57P01|terminat|closed|lost/, 'the session that missed its turn does not know');
 everywhere("SELECT balance FROM account WHERE id = 2", '202', 'and it was done');

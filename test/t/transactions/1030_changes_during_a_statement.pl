@@ -52,10 +52,12 @@ sub during_transfer
 	return $reader->answer;
 }
 
-for my $transparent (qw(on off))
+# A bounded read waits in another way: once for each snapshot, not for each statement of the client.
+$reader->query('SET paxos.max_staleness = 0');
+for my $level (qw(bounded linearizable))
 {
-	$reader->query("SET paxos.transparent_reads = $transparent");
-	is(during_transfer($_->[1]), 100, "transparent reads $transparent: $_->[0]")
+	$reader->query("SET paxos.read_consistency = $level");
+	is(during_transfer($_->[1]), 100, "$level: $_->[0]")
 	  for [ 'an assignment', 'SELECT assigned()' ],
 	  [ 'two functions in an expression', 'SELECT together()' ],
 	  [ 'an argument of CALL', 'CALL echo(total())' ],

@@ -1,5 +1,5 @@
 # Row locks (SELECT ... FOR UPDATE, NO KEY UPDATE, SHARE, KEY SHARE) and LOCK TABLE between
-# nodes: what conflicts in PostgreSQL conflicts here, and nothing else does.
+# nodes, with paxos.row_locks = local: what conflicts in PostgreSQL conflicts here, and nothing else does.
 #
 # Fails without each of these:
 #	KEY SHARE is noted, and SHARE looked for
@@ -15,13 +15,13 @@ use PaxosCluster;
 use Test::More;
 
 # A session that is in the way and idle is told so at its next statement, not ended.
-my $c = PaxosCluster->new(nodes => 3, conf => "paxos.yield_timeout = '20s'\n");
+my $c = PaxosCluster->new(nodes => 3, conf => "paxos.row_locks = local\npaxos.yield_timeout = '20s'\n");
 $c->await_leader;
 my @n = $c->nodes;
 $n[0]->sql("CREATE TABLE parent (id int PRIMARY KEY, name text UNIQUE, v int NOT NULL) USING paxos");
 $n[0]->sql("CREATE TABLE child (id int PRIMARY KEY, parent int NOT NULL) USING paxos");
 $n[0]->sql("INSERT INTO parent SELECT i, 'p' || i, 0 FROM generate_series(1, 200) i");
-$_->sql("SELECT paxos_barrier()") for @n;
+$_->sql("TABLE child") for @n;    # until its first read, a node cannot tell that it has missed no DDL
 my @s = map { $_->session } @n;
 my $t = $n[1]->session;
 my $learner = $n[1]->sql("SELECT pid FROM pg_stat_activity WHERE backend_type = 'paxos learner'");
@@ -60,7 +60,7 @@ for my $lock ('KEY SHARE', 'SHARE', 'NO KEY UPDATE', 'UPDATE')
 		PaxosCluster::stand_still($learner);
 		$s[0]->query(sprintf($event{$event}, $id));
 		my $applied = $s[0]->query("SELECT applied FROM paxos.replicated");
-		$s[1]->query("BEGIN");
+		$s[1]->query("BEGIN; SET LOCAL paxos.read_consistency = local");
 		is($s[1]->query("SELECT id FROM parent WHERE id = $id FOR $lock"), $id, "FOR $lock");
 		$s[1]->ask("COMMIT");
 		$n[0]->await_commands($applied);

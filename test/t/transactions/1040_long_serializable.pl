@@ -11,7 +11,7 @@ use Test::More;
 
 my $WINDOW_SLOTS = 4096;
 
-my $c = PaxosCluster->new(nodes => 2, conf => 'paxos.row_locks = cluster');
+my $c = PaxosCluster->new(nodes => 2);
 my $near = $c->await_followers;
 my ($far) = grep { $_ != $near } $c->nodes;
 $near->sql("CREATE TABLE $_ (id int PRIMARY KEY, v text) USING paxos; INSERT INTO $_ SELECT generate_series(1, 10)") for qw(busy quiet scanned loaded);

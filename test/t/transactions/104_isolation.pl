@@ -1,49 +1,42 @@
 # docs/consistency.md: what can and cannot happen between two transactions, at each
-# isolation level, on one node and on two.  The scenes are those of Hermitage (Martin
-# Kleppmann), after Adya's names; each says what PostgreSQL does on one node.
+# isolation level, with the default settings.  The scenes are those of Hermitage (Martin
+# Kleppmann), after Adya's names.  On one node and on two, each must end as in PostgreSQL.
 use strict;
 use warnings;
 use PaxosCluster;
 use Test::More;
 
-# A session in the way is told so at its next statement, not ended.
-my $c = PaxosCluster->new(nodes => 3, conf => "paxos.yield_timeout = '20s'\n");
+my $c = PaxosCluster->new(nodes => 3);
 $c->await_leader;
 my @n = $c->nodes;
 $n[0]->sql("CREATE TABLE test (id int PRIMARY KEY, value int NOT NULL) USING paxos");
 $n[0]->sql("INSERT INTO test SELECT i, 0 FROM generate_series(1, 2) i");
-$_->sql("SELECT paxos_barrier()") for @n;
 my %level = (RC => 'READ COMMITTED', RR => 'REPEATABLE READ', SER => 'SERIALIZABLE');
-my @s = ([$n[0]->session, $n[0]->session], [$n[1]->session, $n[1]->session]);
+my ($t1, @seconds) = map { $_->session } @n[ 0, 0, 1 ];
 my $third = $n[2]->session;
-my ($t1, $t2, $where, $l, $apart);
+my ($t2, $where);
 
 # Two transactions; the second asks on its own node or on another one.
 sub scene
 {
-	my ($level, $apart_) = @_;
-	$apart = $apart_;
-	$l = $level;
+	my ($level, $apart) = @_;
 	$where = $level . ($apart ? ', two nodes' : ', one node');
-	$third->query("SELECT paxos_barrier(); BEGIN; DELETE FROM test; INSERT INTO test VALUES (1, 10), (2, 20); COMMIT");
-	($t1, $t2) = ($s[0][0], $apart ? $s[1][0] : $s[0][1]);
-	$_->query("SELECT paxos_barrier()") for $t1, $t2;
+	$third->query("BEGIN; DELETE FROM test; INSERT INTO test VALUES (1, 10), (2, 20); COMMIT");
+	$t2 = $seconds[$apart];
 	$_->query("BEGIN ISOLATION LEVEL $level{$level}") for $t1, $t2;
 }
 
-sub applied { ($apart ? $s[1][1] : $third)->query("SELECT paxos_barrier()"); $n[0]->sql("SELECT paxos_barrier()"); }
-sub rows { return $third->query("SELECT paxos_barrier()") && $third->query("SELECT string_agg(id || ':' || value, ' ' ORDER BY id) FROM test"); }
+sub rows { return $third->query("SELECT string_agg(id || ':' || value, ' ' ORDER BY id) FROM test"); }
 
-# A statement that meets a lock of the other transaction, if that is on the same node; else it is
-# carried out before the other transaction goes on.
+# A statement of the second transaction that waits for a lock of the first.
 sub meets
 {
 	my ($sql) = @_;
 	$t2->ask($sql);
-	my $n = $apart ? $n[1] : $n[0];
 	PaxosCluster::poll("$sql is done, or waits", sub {
-		return $t2->answered || $n->sql("SELECT wait_event_type = 'Lock' FROM pg_stat_activity WHERE pid = $t2->{pid}") eq 't';
+		return $t2->answered || $third->query("SELECT count(*) > 0 FROM paxos.lock_waits WHERE pid = $t2->{pid}") eq 't';
 	});
+	ok(!$t2->answered, "$sql waits ($where)");
 }
 sub finish { $_->query("ROLLBACK") for $t1, $t2; }
 sub refused { my ($answer, $name) = @_; like($answer, qr/40001/, "$name ($where)"); }
@@ -61,7 +54,7 @@ for my $apart (0, 1)
 		fine($t1->query("COMMIT"), 'G0: the first commits');
 		my $answer = $t2->answer;
 		$answer .= $t2->query("UPDATE test SET value = 22 WHERE id = 2");
-		if (!$apart && $level eq 'RC')
+		if ($level eq 'RC')
 		{
 			fine($t2->query("COMMIT"), 'G0: the second has waited');
 			is(rows(), '1:12 2:22', "G0: not mixed ($where)");
@@ -85,7 +78,6 @@ for my $apart (0, 1)
 		is($t2->query("SELECT value FROM test WHERE id = 1"), '10', "G1b: not seen ($where)");
 		$t1->query("UPDATE test SET value = 11 WHERE id = 1");
 		fine($t1->query("COMMIT"), 'G1b: COMMIT');
-		applied();
 		is($t2->query("SELECT value FROM test WHERE id = 1"), $level eq 'RC' ? '11' : '10', "G1b: only what was committed ($where)");
 		finish();
 
@@ -107,14 +99,12 @@ for my $apart (0, 1)
 		meets("UPDATE test SET value = 12 WHERE id = 1");
 		fine($t1->query("COMMIT"), 'OTV: the first commits');
 		$answer = $t2->answer;
-		$third->query("SELECT paxos_barrier()");
 		$third->query("BEGIN ISOLATION LEVEL $level{$level}");
 		is($third->query("SELECT value FROM test WHERE id = 1"), '11', "OTV: seen ($where)");
 		$t2->query("UPDATE test SET value = 18 WHERE id = 2");
 		is($third->query("SELECT value FROM test WHERE id = 2"), '19', "OTV: so is the other ($where)");
 		$t2->query("COMMIT");
-		$n[2]->sql("SELECT paxos_barrier()");
-		is($third->query("SELECT string_agg(value::text, ' ' ORDER BY id) FROM test"), !$apart && $level eq 'RC' ? '12 18' : '11 19', "OTV: both or neither ($where)");
+		is($third->query("SELECT string_agg(value::text, ' ' ORDER BY id) FROM test"), $level eq 'RC' ? '12 18' : '11 19', "OTV: both or neither ($where)");
 		$third->query("COMMIT");
 		finish();
 
@@ -123,7 +113,6 @@ for my $apart (0, 1)
 		is($t1->query("SELECT count(*) FROM test WHERE value = 30"), '0', "PMP: none ($where)");
 		$t2->query("INSERT INTO test VALUES (3, 30)");
 		fine($t2->query("COMMIT"), 'PMP: one comes');
-		applied();
 		is($t1->query("SELECT count(*) FROM test WHERE value % 3 = 0"), $level eq 'RC' ? '1' : '0', "PMP: seen by READ COMMITTED alone ($where)");
 		finish();
 		scene($level, $apart);
@@ -132,7 +121,7 @@ for my $apart (0, 1)
 		fine($t1->query("COMMIT"), 'PMP: of a write');
 		$answer = $t2->answer;
 		$answer = $t2->query("COMMIT") if $answer eq '';
-		!$apart && $level eq 'RC' ? fine($answer, 'PMP: the row is looked at anew') : refused($answer, 'PMP: is refused');
+		$level eq 'RC' ? fine($answer, 'PMP: the row is looked at anew') : refused($answer, 'PMP: is refused');
 		is(rows(), '1:20 2:30', "PMP: no row is deleted that is 20 no more ($where)");
 		finish();
 
@@ -144,13 +133,12 @@ for my $apart (0, 1)
 		fine($t1->query("COMMIT"), 'P4: the first commits');
 		$answer = $t2->answer;
 		$answer = $t2->query("COMMIT") if $answer eq '';
-		!$apart && $level eq 'RC' ? fine($answer, 'P4: lost update: READ COMMITTED on one node') : refused($answer, 'P4: no lost update');
+		$level eq 'RC' ? fine($answer, 'P4: READ COMMITTED loses an update') : refused($answer, 'P4: no lost update');
 		finish();
 		scene($level, $apart);
 		$_->query("SELECT value FROM test WHERE id = 1") for $t1, $t2;
 		$t1->query("UPDATE test SET value = 11 WHERE id = 1");
 		$t1->query("COMMIT");
-		applied();
 		$answer = $t2->query("UPDATE test SET value = 12 WHERE id = 1");
 		$answer = $t2->query("COMMIT") if $answer eq '';
 		$level eq 'RC' ? fine($answer, 'P4, later: READ COMMITTED writes what it computed from an old value') : refused($answer, 'P4, later: no lost update');
@@ -162,7 +150,6 @@ for my $apart (0, 1)
 		$t2->query("UPDATE test SET value = 12 WHERE id = 1");
 		$t2->query("UPDATE test SET value = 18 WHERE id = 2");
 		fine($t2->query("COMMIT"), 'G-single: the other commits');
-		applied();
 		is($t1->query("SELECT value FROM test WHERE id = 2"), $level eq 'RC' ? '18' : '20', "G-single: READ COMMITTED sees half of it ($where)");
 		fine($t1->query("COMMIT"), 'G-single: a transaction that only reads commits');
 		finish();
@@ -185,6 +172,6 @@ for my $apart (0, 1)
 	}
 }
 
-$_->close for $third, map { @$_ } @s;
+$_->close for $t1, @seconds, $third;
 $c->await_equal;
 done_testing();

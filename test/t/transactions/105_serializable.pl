@@ -49,6 +49,9 @@ sub after
 sub lost { my ($read, $change, $name) = @_; like(after($read, $change), qr/40001/, $name); }
 sub kept { my ($read, $change, $name) = @_; is(after($read, $change), '', $name); }
 
+# A change that would wait for the reader's locks, and is therefore made without asking for them.
+sub unlocked { my ($change) = @_; return "SET paxos.row_locks = local; $change; RESET paxos.row_locks"; }
+
 # Rows by their primary key: one, several, none; values of other types.
 my $one = "UPDATE a SET v = v + 1 WHERE id = 1";
 lost("SELECT * FROM a WHERE id = 1", $one, 'a row that was read');
@@ -115,7 +118,6 @@ kept("EXECUTE r(2)", $few, 'another');
 $s->query("RESET ALL");
 
 # Other unique keys.  Beside an expression index, an update under row locks notes the primary key alone.
-$other->query("SET paxos.row_locks = cluster");
 for my $table ('plain', 'mixed', 'keyless')
 {
 	my $key = $table eq 'keyless' ? '' : 'PRIMARY KEY';
@@ -154,7 +156,6 @@ for my $condition (q{doc = '1'}, q{list = '{1}' AND net = '10.0.0.0/8'})
 	lost("SELECT * FROM opaque WHERE $condition", "UPDATE opaque SET v = v + 1 WHERE id IN (1, -1)", "$condition: the same row");
 	kept("SELECT * FROM opaque WHERE $condition", "UPDATE opaque SET v = v + 1 WHERE id IN (2, -1)", 'another row');
 }
-$other->query("RESET paxos.row_locks");
 
 # What reads the table.
 lost("SELECT count(*) FROM a", "UPDATE a SET v = v + 1 WHERE id = 1900", 'a scan');
@@ -175,8 +176,8 @@ like($s->query("COPY a FROM PROGRAM 'echo x'"), qr/22P0/, 'and one that fails');
 lost("INSERT INTO a VALUES (9, 1) ON CONFLICT DO NOTHING", "DELETE FROM a WHERE id = 9", 'a row that was in the way');
 kept("INSERT INTO a VALUES (9, 1) ON CONFLICT DO NOTHING", "UPDATE a SET v = v + 1 WHERE id = 1900", 'and another row');
 kept("INSERT INTO a VALUES (8, 1) ON CONFLICT (id) DO UPDATE SET v = a.v + 1", "UPDATE a SET v = v + 1 WHERE id = 1900", 'an upsert beside another row');
-lost("INSERT INTO a VALUES (8, 1) ON CONFLICT (id) DO UPDATE SET v = a.v + 1", "UPDATE a SET v = v + 1 WHERE id = 8", 'an upsert of the same row');
-lost("INSERT INTO a VALUES (7100, 1) ON CONFLICT (id) DO NOTHING", "INSERT INTO a VALUES (7100, 2)", 'a row that came in the way');
+lost("INSERT INTO a VALUES (8, 1) ON CONFLICT (id) DO UPDATE SET v = a.v + 1", unlocked("UPDATE a SET v = v + 1 WHERE id = 8"), 'an upsert of the same row');
+lost("INSERT INTO a VALUES (7100, 1) ON CONFLICT (id) DO NOTHING", unlocked("INSERT INTO a VALUES (7100, 2)"), 'a row that came in the way');
 kept("INSERT INTO a VALUES (7000, 1)", "UPDATE a SET v = v + 1 WHERE id = 2", 'an INSERT reads nothing');
 lost("WITH w AS (INSERT INTO done (what) SELECT 'w' FROM a LIMIT 1 RETURNING 1) SELECT * FROM w", "UPDATE a SET v = v + 1 WHERE id = 1900", 'the source of an INSERT');
 kept("EXPLAIN SELECT * FROM a", "UPDATE a SET v = v + 1 WHERE id = 1900", 'EXPLAIN reads nothing');
@@ -186,7 +187,7 @@ lost("SELECT count(*) FROM done", "INSERT INTO done (what) VALUES ('y')", 'the t
 # Many lookups are a read of the table; a definition that changes is a change.
 lost("DO 'BEGIN FOR i IN 1 .. 4200 LOOP PERFORM v FROM a WHERE id = i; END LOOP; END'", "INSERT INTO a VALUES (9000, 1)", 'too many rows to name them');
 lost("SELECT count(*) FROM b", "CREATE INDEX b_v ON b (v)", 'a definition');
-lost("SELECT * FROM b WHERE k = 'k1' AND n = 1", "DROP INDEX b_v", 'that of a table of which one row was read');
+lost("SELECT * FROM b WHERE k = 'k1' AND n = 1", unlocked("DROP INDEX b_v"), 'that of a table of which one row was read');
 
 # Parallel workers read what nobody would hear of: there are none.
 my $mode = $n[1]->sql("SELECT name FROM pg_settings WHERE name IN ('force_parallel_mode', 'debug_parallel_query')");

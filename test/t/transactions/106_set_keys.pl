@@ -1,5 +1,6 @@
 # Keys of which equal is not the same as alike: what certifies a set on one node can be
 # applied on all.
+# With paxos.row_locks = local, under which transactions of different nodes conflict instead of waiting.
 #
 # Fails without each of these:
 #	a row with two equal keys is inserted once
@@ -13,7 +14,7 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 3, conf => "paxos.yield_timeout = '2s'\n");
+my $c = PaxosCluster->new(nodes => 3, conf => "paxos.row_locks = local\npaxos.yield_timeout = '2s'\n");
 $c->await_leader;
 my @n = $c->nodes;
 $n[0]->sql($_)
@@ -63,7 +64,7 @@ my $learner = $n[1]->sql("SELECT pid FROM pg_stat_activity WHERE backend_type = 
 PaxosCluster::stand_still($learner);
 $n[0]->sql("INSERT INTO blank SELECT 1, 'a'");
 my $applied = $n[0]->sql("SELECT applied FROM paxos.replicated");
-$s->query("BEGIN");
+$s->query("BEGIN; SET paxos.read_consistency = local");
 $s->query("INSERT INTO blank SELECT 2, 'a '");
 $s->ask("COMMIT");
 $n[0]->await_commands($applied);

@@ -58,8 +58,8 @@ $n[2]->sql("BEGIN; UPDATE two SET u = u + 10000; UPDATE two SET u = 18001 - u; C
 everywhere("SELECT count(*), sum(u), sum((u = 1)::int) FROM two", '8000|32004000|1', 'unique values changed places in parts');
 $c->await_equal;
 
-# First committer wins.
-$s->query("BEGIN");
+# With local locks, the first committer wins.
+$s->query("BEGIN; SET LOCAL paxos.row_locks = local");
 $s->query("UPDATE big SET a = 700 WHERE id <= 16000");
 $n[0]->sql("UPDATE big SET a = 800 WHERE id IN (15999, 16001)");
 like($s->end, qr/40001/, 'overtaken in one of its rows');
@@ -121,9 +121,9 @@ $s = $n[2]->session;
 is($s->query($_), '', $_)
   for "BEGIN", "INSERT INTO two (u) VALUES (-1)", "TRUNCATE two RESTART IDENTITY", "INSERT INTO two (u) VALUES (-2)", "SAVEPOINT a", "TRUNCATE big", "ROLLBACK TO a",
   "COMMIT";
-everywhere("SELECT (SELECT string_agg(id || ':' || u, ' ') FROM two), (SELECT count(*) FROM big)", '3:-2|40000', 'one table is new, the other as before');
-is($n[0]->sql("INSERT INTO two (u) VALUES (1) RETURNING id"), 33, 'sequences began again, and have followed row 3: node 1');
-is($n[1]->sql("INSERT INTO two (u) VALUES (2) RETURNING id"), 34, 'and node 2');
+everywhere("SELECT (SELECT string_agg(id || ':' || u, ' ') FROM two), (SELECT count(*) FROM big)", '1:-2|40000', 'one table is new, the other as before');
+is($n[0]->sql("INSERT INTO two (u) VALUES (1) RETURNING id"), 2, 'the sequence began again: on node 1');
+is($n[1]->sql("INSERT INTO two (u) VALUES (2) RETURNING id"), 3, 'and node 2');
 is($s->query($_), '', $_) for "BEGIN", "TRUNCATE big";
 like($s->query("COPY big FROM '$file' (FREEZE)"), qr/^$|COPY/, 'COPY FREEZE behind TRUNCATE');
 is($s->query("COMMIT"), '', 'COMMIT');
@@ -139,8 +139,8 @@ is($s->query($_), '', $_)
   "COMMIT";
 everywhere("SELECT count(*), min(a), max(a) FROM keyless", '20000|3|3', 'rows without a key');
 
-# A change of another node meets TRUNCATE.
-$s->query("BEGIN");
+# With local locks, a change of another node meets TRUNCATE.
+$s->query("BEGIN; SET LOCAL paxos.row_locks = local");
 $s->query("TRUNCATE two");
 $n[0]->sql("INSERT INTO two (u) VALUES (77)");
 like($s->query("COMMIT"), qr/4000[13]/, 'TRUNCATE loses against an earlier change');

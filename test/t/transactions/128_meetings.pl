@@ -1,26 +1,29 @@
 # What a statement, or a transaction at its end, meets on one node: a type in the making that
 # takes a table's new name, a foreign key that is gone, the learner, an index that goes, a NOTIFY
 # that waits for ever.
+# With paxos.row_locks = local, under which DDL does not wait for the sessions of other nodes.
 use strict;
 use warnings;
 use PaxosCluster;
 use PaxosWire qw(parse bind_portal execute flush_point sync_point);
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 3);
+my $c = PaxosCluster->new(nodes => 3, conf => "paxos.row_locks = local");
 $c->await_followers;
 my ($n1, $n2, $n3) = $c->nodes;
 $n1->sql("CREATE TABLE t (id int PRIMARY KEY, v int) USING paxos");
 $c->await_equal;
 
 # ---- a type that this node alone is making ------------------------------------------------
-my $s = $n3->session;
+my ($s, $observer) = ($n3->session, $n3->session);
+$_->query("SET paxos.read_consistency = local") for $s, $observer;    # or they would wait for the DDL
 $s->query("BEGIN");
 is($s->query("CREATE DOMAIN other AS int"), '', 'a type that nobody sees yet');
 my $learner = $n3->worker_pid('learner');
-$n1->sql("ALTER TABLE t RENAME TO other");
-$n3->poll_sql("SELECT count(*) > 0 FROM pg_locks WHERE pid = $learner AND NOT granted");
+my $rename = $n1->start_sql("ALTER TABLE t RENAME TO other");
+PaxosCluster::poll('the learner waits', sub { $observer->query("SELECT count(*) > 0 FROM pg_locks WHERE pid = $learner AND NOT granted") eq 't' });
 $s->query("COMMIT");
+$n1->finish_sql($rename);
 PaxosCluster::poll('a type of that name is there', sub { $n3->sql("SELECT stuck_why FROM paxos.status") =~ /type "other" already exists/ });
 pass('the learner says what is in its way');
 $n3->sql("DROP DOMAIN other");
@@ -28,15 +31,17 @@ is($c->same_everywhere("SELECT count(*) FROM other", 'and decides nothing by its
 $s->close;
 
 # ---- a foreign key that ended with another table ------------------------------------------
-sub held_back    # code: while a learner does not apply
+# The second statement is ready to be sent when the first is decided.
+sub overtaken
 {
-	my ($n, $first, $second) = @_;
-	my $pid = $n->worker_pid('learner');
+	my ($first, $second) = @_;
+	my $leader = $c->await_followers;
+	my ($n) = grep { $_ != $leader } $n2, $n3;
+	my $pid = $n->worker_pid('proposer');
 	PaxosCluster::stand_still($pid);
-	$n1->sql($first);
-	my $slot = $n1->sql("SELECT applied FROM paxos.replicated");
-	my $h = $n->start_sql($second);
-	$n1->await_commands($slot);
+	my $h = $n->start_sql($second, options => '-c paxos.read_consistency=local');
+	$n->poll_sql("SELECT queue_bytes > 0 FROM paxos.stats");
+	$leader->sql($first);
 	kill 'CONT', $pid;
 	return $n->finish_sql($h);
 }
@@ -46,7 +51,7 @@ for my $first ("DROP TABLE p CASCADE", "ALTER TABLE p DROP CONSTRAINT p_pkey CAS
 	$n1->sql("CREATE TABLE p (id int PRIMARY KEY) USING paxos");
 	$n1->sql("CREATE TABLE k (id int PRIMARY KEY, p int REFERENCES p) USING paxos");
 	$c->await_equal;
-	is(held_back($n2, $first, "ALTER TABLE k RENAME CONSTRAINT k_p_fkey TO otherwise")->{sqlstate}, '42704', "$first: who speaks of its foreign key hears that there is none");
+	is(overtaken($first, "ALTER TABLE k RENAME CONSTRAINT k_p_fkey TO otherwise")->{sqlstate}, '42704', "$first: who speaks of its foreign key hears that there is none");
 }
 $c->await_equal;
 
@@ -83,7 +88,7 @@ $n1->sql("ALTER TABLE m DROP CONSTRAINT m_v_key, DROP COLUMN n");
 $n3->poll_sql("SELECT count(*) > 0 FROM pg_locks WHERE pid = $learner AND relation = 'm'::regclass AND mode = 'AccessExclusiveLock' AND granted");
 my %waits = map { $_ => $n3->session } "ALTER INDEX m_v_key SET (fillfactor = 50)", "ALTER INDEX m_v_key RENAME TO otherwise",
   "COMMENT ON INDEX m_v_key IS 'it goes'", "GRANT USAGE ON SEQUENCE m_n_seq TO pg_monitor";
-$waits{$_}->ask($_) for keys %waits;
+$waits{$_}->ask("SET paxos.read_consistency = local; $_") for keys %waits;
 $n3->poll_sql("SELECT count(*) = 1 FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND pid = $_->{pid}") for values %waits;
 $asleep->say(sync_point());
 like($waits{$_}->answer, qr/42P01: relation "m_\w+" does not exist/, "$_: hears that there is none") for sort keys %waits;

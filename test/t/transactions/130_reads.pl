@@ -1,6 +1,6 @@
 # paxos.read_consistency: on a follower whose learner stands still, no statement reads an
 # old state silently, whichever way it comes to the table; and when the learner goes on,
-# each shows what was written before it was asked.
+# each shows what was written before it was asked.  Sessions begin at the level "local".
 #
 # Fails without each of these:
 #	the snapshot taken after the wait (freshen)
@@ -12,13 +12,15 @@
 #	who calls a STABLE function waits (calls_reader)
 #	COPY TO waits (copy_must_wait) ("all of them wait")
 #	who asks the catalogs waits (reads_definitions) ("which tables there are")
+#	a wait that outlasts its timeout has the nodes graded (may_wait_on) ("the wait ends")
 #	a read index is fresh for so long only (paxos_queue_fresh) ("bounded by nothing")
 use strict;
 use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 3);
+# Some waits end after three election timeouts.
+my $c = PaxosCluster->new(nodes => 3, conf => "paxos.read_consistency = local\npaxos.election_timeout = '20s'");
 my $leader = $c->await_followers;
 my ($f, $other) = grep { $_ != $leader } $c->nodes;
 my $value = 1;
@@ -37,6 +39,8 @@ CREATE FUNCTION sql_v() RETURNS int LANGUAGE sql STABLE AS 'SELECT v FROM t WHER
 CREATE FUNCTION sql_volatile_v() RETURNS SETOF int LANGUAGE sql VOLATILE AS 'SELECT v FROM t WHERE id = 1';
 CREATE FUNCTION setting_v() RETURNS int LANGUAGE plpgsql STABLE SET paxos.read_consistency = 'linearizable'
   AS 'BEGIN RETURN (SELECT v FROM t WHERE id = 1); END';
+CREATE FUNCTION bounded_v() RETURNS int LANGUAGE plpgsql STABLE SET paxos.read_consistency = 'bounded'
+  AS 'BEGIN RETURN (SELECT v FROM t WHERE id = 1); END';
 CREATE FUNCTION cursor_v() RETURNS int LANGUAGE plpgsql VOLATILE AS
   'DECLARE c CURSOR FOR SELECT v FROM t WHERE id = 1; r int; BEGIN OPEN c; FETCH c INTO r; CLOSE c; RETURN r; END';
 CREATE PROCEDURE proc_v(INOUT r int) LANGUAGE plpgsql AS 'BEGIN SELECT v FROM t WHERE id = 1 INTO r; COMMIT; SELECT v FROM t WHERE id = 1 INTO r; END';
@@ -49,17 +53,22 @@ sub go_on { kill 'CONT', $learner; }
 # Written elsewhere, and acknowledged.
 sub write_elsewhere { $value++; $leader->sql("UPDATE t SET v = $value WHERE id = 1"); }
 
-my $waiting = "SELECT queue_cells FROM paxos.stats";
+my $observer = $f->session;
+sub await_waiting
+{
+	my ($n) = @_;
+	my $waiting = "SELECT count(*) FROM pg_stat_activity WHERE usename = 'postgres' AND backend_type = 'client backend' AND wait_event_type = 'Extension'";
+	PaxosCluster::poll("$n sessions wait", sub { $observer->query($waiting) == $n });
+}
 
 # ---- Every way to read ----
-my $before = "SET paxos.statement_timeout = '120s'; SET paxos.read_consistency = linearizable";
 my @ways = (
 	['SELECT', "SELECT v FROM t WHERE id = 1"],
 	['with a join to a local table', "SELECT t.v FROM mine JOIN t USING (id)"],
 	['a sub-select', "SELECT (SELECT v FROM t WHERE id = 1) FROM mine"],
 	['a CTE', "WITH x AS MATERIALIZED (SELECT v FROM t WHERE id = 1) SELECT v FROM x"],
 	['PREPARE, EXECUTE', "EXECUTE p", "PREPARE p AS SELECT v FROM t WHERE id = 1"],
-	['a kept plan', "EXECUTE q(1)", "SET plan_cache_mode = force_generic_plan; SET paxos.read_consistency = local; PREPARE q(int) AS SELECT v FROM t WHERE id = \$1; EXECUTE q(1); SET paxos.read_consistency = linearizable"],
+	['a kept plan', "EXECUTE q(1)", "SET plan_cache_mode = force_generic_plan; SET paxos.read_consistency = local; PREPARE q(int) AS SELECT v FROM t WHERE id = \$1; EXECUTE q(1); SET paxos.read_consistency = LEVEL"],
 	['a cursor', "BEGIN; DECLARE c CURSOR FOR SELECT v FROM t WHERE id = 1; FETCH c; COMMIT"],
 	['a cursor WITH HOLD', "DECLARE h CURSOR WITH HOLD FOR SELECT v FROM t WHERE id = 1; FETCH h; CLOSE h"],
 	['COPY TO', "COPY t TO STDOUT (DELIMITER '|')"],
@@ -84,41 +93,55 @@ my @ways = (
 	['REPEATABLE READ', "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT v FROM t WHERE id = 1; COMMIT"],
 	['SERIALIZABLE', "BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT v FROM t WHERE id = 1; COMMIT"],
 	['SET TRANSACTION', "BEGIN; SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SELECT v FROM t WHERE id = 1; COMMIT"],
-	['the setting in a block', "BEGIN ISOLATION LEVEL REPEATABLE READ; SET LOCAL paxos.read_consistency = linearizable; SELECT v FROM t WHERE id = 1; COMMIT", "SET paxos.read_consistency = local"],
+	['the setting in a block', "BEGIN ISOLATION LEVEL REPEATABLE READ; SET LOCAL paxos.read_consistency = LEVEL; SELECT v FROM t WHERE id = 1; COMMIT", "SET paxos.read_consistency = local"],
 	['functions in REPEATABLE READ', "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT volatile_v() + stable_v() - v FROM t WHERE id = 1; COMMIT"],
 	['a row to be changed', "BEGIN; UPDATE t SET v = v WHERE v = NEW_VALUE RETURNING v; ROLLBACK"],
-	['which tables there are', "SELECT relname FROM pg_class WHERE relname = 'made NEW_VALUE'"],
-	['information_schema', "SELECT table_name FROM information_schema.tables WHERE table_name = 'made NEW_VALUE'"],
 	['a parallel plan', "SELECT max(v) FROM t", "SET debug_parallel_query = on; SET parallel_setup_cost = 0"],
 );
 $_->[2] =~ s/debug_parallel_query/force_parallel_mode/ for grep { defined $_->[2] && $f->sql("SHOW server_version_num") < 160000 } @ways;
 
 my @sessions = map { $f->session } @ways;
-for my $i (0 .. $#ways)
+
+sub all_wait
 {
-	$sessions[$i]->query("$before; $ways[$i][2]") if defined $ways[$i][2];
-	$sessions[$i]->query($before) unless defined $ways[$i][2];
+	my ($level, $change, @cases) = @_;
+	$sessions[$_]->query("DISCARD ALL; SET paxos.max_staleness = 0; SET paxos.read_consistency = $level; " . ($cases[$_][2] // '') =~ s/LEVEL/$level/r)
+	  for 0 .. $#cases;
+	stop_learner();
+	write_elsewhere();
+	$change->();
+	is($observer->query("SELECT v FROM t WHERE id = 1"), $value - 1, 'local: the old state');
+	$sessions[$_]->ask($cases[$_][1] =~ s/NEW_VALUE/$value/gr =~ s/= LEVEL/= $level/r) for 0 .. $#cases;
+	await_waiting(scalar @cases);
+	is(scalar(grep { $_->answered } @sessions[ 0 .. $#cases ]), 0, "$level: all of them wait");
+	$observer->query("INSERT INTO moving VALUES (1)"); # a snapshot taken before the wait does not show it
+	go_on();
+	for my $i (0 .. $#cases)
+	{
+		my $answer = $sessions[$i]->answer;
+		my $good = $cases[$i][1] =~ /^EXPLAIN/ ? $answer =~ /Seq Scan on t \(actual rows=1/
+		  : $cases[$i][0] =~ /in WHERE/ ? $answer eq '3'
+		  : $answer =~ /\b$value\b/ && $answer !~ /ERROR/;
+		ok($good, "$level: $cases[$i][0]") or diag $answer;
+	}
 }
-stop_learner();
-write_elsewhere();
-$leader->sql("CREATE TABLE \"made $value\" (id int PRIMARY KEY) USING paxos");
-is($f->sql("SELECT v FROM t WHERE id = 1"), $value - 1, 'a plain SELECT reads the old state');
-for my $i (0 .. $#ways)
+
+# DDL does not return while the learner stands still.
+my $author = $leader->session;
+sub define_elsewhere
 {
-	(my $sql = $ways[$i][1]) =~ s/NEW_VALUE/$value/g;
-	$sessions[$i]->ask($sql);
+	my ($ddl, $is_done) = @_;
+	$author->ask("SET paxos.row_locks = local; $ddl");
+	$leader->poll_sql("SELECT $is_done");
 }
-$f->poll_sql($waiting, scalar @ways);
-is(scalar(grep { $_->answered } @sessions), 0, 'all of them wait');
-$f->sql("INSERT INTO moving VALUES (1)"); # a snapshot taken before the wait does not show it
-go_on();
-for my $i (0 .. $#ways)
+
+for my $level ('linearizable', 'bounded')
 {
-	my $answer = $sessions[$i]->answer;
-	my $good = $ways[$i][1] =~ /^EXPLAIN/ ? $answer =~ /Seq Scan on t \(actual rows=1/
-	  : $ways[$i][0] =~ /in WHERE/ ? $answer eq '3'
-	  : $answer =~ /\b$value\b/ && $answer !~ /ERROR/;
-	ok($good, "linearizable: $ways[$i][0]") or diag $answer;
+	all_wait($level, sub { }, @ways);
+	all_wait($level, sub { define_elsewhere("CREATE TABLE made_$value (id int PRIMARY KEY) USING paxos", "to_regclass('made_$value') IS NOT NULL") },
+		['which tables there are', "SELECT substr(relname, 6) FROM pg_class WHERE relname = 'made_NEW_VALUE'"],
+		['information_schema', "SELECT substr(table_name, 6) FROM information_schema.tables WHERE table_name = 'made_NEW_VALUE'"]);
+	$author->answer;
 }
 $_->close for @sessions;
 
@@ -148,7 +171,7 @@ for my $mode (qw(extended prepared))
 		exec @pgbench or POSIX::_exit(127);
 	}
 	close $to;
-	$f->poll_sql($waiting, 1);
+	await_waiting(1);
 	go_on();
 	local $/;
 	my $said = <$from>;
@@ -163,54 +186,63 @@ $f->sql("SELECT paxos_barrier()");
 
 # ---- What cannot wait any more is told so, and nothing else ----
 my $s = $f->session;
-$s->query("SET paxos.statement_timeout = '120s'; BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");
-write_elsewhere();
-like($s->query("SET paxos.read_consistency = linearizable; SELECT v FROM t WHERE id = 1"),
-	qr/ERROR:  25001.*HINT/s, 'REPEATABLE READ whose snapshot is older');
-$s->query("ROLLBACK; SET default_transaction_isolation = 'repeatable read'; SET paxos.read_consistency = linearizable");
-stop_learner();
-write_elsewhere();
-$s->ask("SELECT v FROM t WHERE id = 1");
-$f->poll_sql($waiting, 1);
-go_on();
-like($s->answer, qr/ERROR:  25001/, 'REPEATABLE READ without a block');
-is($s->query("SELECT v FROM t WHERE id = 1"), $value, 'unless its snapshot shows enough');
-stop_learner();
-write_elsewhere();
-$s->query("RESET default_transaction_isolation; SET paxos.read_consistency = local");
-$s->ask("SELECT setting_v()");
-$f->poll_sql($waiting, 1);
-go_on();
-like($s->answer, qr/ERROR:  25001.*VOLATILE/s, 'a stable function that sets it for itself');
+my $read = "SELECT v FROM t WHERE id = 1";
+$s->query("SET paxos.max_staleness = 0");
+
+# The answer to a statement that begins while the node is behind.
+sub behind
+{
+	my ($sql) = @_;
+	stop_learner();
+	write_elsewhere();
+	$s->ask($sql);
+	await_waiting(1);
+	go_on();
+	return $s->answer;
+}
+
+for my $case ([ bounded => qr/ERROR:  25001.*HINT/s ], [ linearizable => qr/ERROR:  40001.*too old/s ])
+{
+	$s->query("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");
+	write_elsewhere();
+	like($s->query("SET paxos.read_consistency = $case->[0]; $read"), $case->[1], "$case->[0]: REPEATABLE READ whose snapshot is older");
+	$s->query("ROLLBACK");
+}
+$s->query("SET default_transaction_isolation = 'repeatable read'; SET paxos.read_consistency = bounded");
+like(behind($read), qr/ERROR:  25001/, 'bounded: REPEATABLE READ without a block');
+is($s->query($read), $value, 'unless its snapshot shows enough');
+$s->query("SET paxos.read_consistency = linearizable");
+is(behind($read), $value, 'linearizable: it waits before it takes its snapshot');
+$s->query("RESET default_transaction_isolation; RESET paxos.read_consistency");
+like(behind("SELECT bounded_v()"), qr/ERROR:  25001.*VOLATILE/s, 'bounded: a stable function that sets it for itself');
+is(behind("SELECT setting_v()"), $value, 'linearizable: that gets a new snapshot');
 my $imported = $f->session;
 $imported->query("BEGIN ISOLATION LEVEL REPEATABLE READ");
 my $id = $imported->query("SELECT pg_export_snapshot()");
 write_elsewhere();
-$s->query("SET paxos.read_consistency = linearizable; BEGIN ISOLATION LEVEL REPEATABLE READ; SET TRANSACTION SNAPSHOT '$id'");
-like($s->query("SELECT v FROM t WHERE id = 1"), qr/ERROR:  25001/, 'a snapshot taken from another session');
-$s->query("ROLLBACK");
+my $import = "BEGIN ISOLATION LEVEL REPEATABLE READ; SET TRANSACTION SNAPSHOT '$id'; $read; ROLLBACK";
+like($s->query("SET paxos.read_consistency = bounded; $import"), qr/ERROR:  25001/, 'bounded: a snapshot taken from another session');
+is($s->query("SET paxos.read_consistency = linearizable; $import"), $value - 1, 'linearizable: that is used as it is');
 $imported->query("ROLLBACK");
 
 # ---- Nobody waits who reads no consensus table ----
 stop_learner();
 write_elsewhere();
-my $quick = "SET paxos.statement_timeout = '3s'; SET paxos.read_consistency = linearizable;";
+my $quick = "SET paxos.statement_timeout = '1s'; SET paxos.read_consistency = linearizable;";
 is($f->sql("$quick SELECT count(*) FROM mine"), 1, 'a local table');
 is($f->sql("$quick BEGIN; SELECT count(*) FROM mine; SELECT 1; COMMIT"), "1\n1", 'in a block');
 like($f->sql("$quick EXPLAIN SELECT * FROM t"), qr/Scan/, 'EXPLAIN without ANALYZE');
-$f->fails("$quick SELECT v FROM t", '57P03', qr/did not catch up/, 'the wait ends with paxos.statement_timeout');
-$f->fails("$quick BEGIN ISOLATION LEVEL REPEATABLE READ", '57P03', qr/did not catch up/, 'also in BEGIN');
-$f->fails("$quick SET statement_timeout = 300; SELECT v FROM t", '57014', qr/statement timeout/, 'or with PostgreSQL\'s');
+$f->fails("$quick SET statement_timeout = 300; SELECT v FROM t", '57014', qr/statement timeout/, 'statement_timeout ends the wait');
 
 # ---- Whoever waits does not hold the log up ----
-$leader->sql("CREATE TABLE gone (id int PRIMARY KEY) USING paxos");
 go_on();
+$leader->sql("CREATE TABLE gone (id int PRIMARY KEY) USING paxos");
 $f->sql("SELECT paxos_barrier()");
+$s->query("SET paxos.read_consistency = bounded");
 stop_learner();
-$leader->sql("DROP TABLE gone");
-$s->query("SET paxos.read_consistency = linearizable");
+define_elsewhere("DROP TABLE gone", "to_regclass('gone') IS NULL");
 $s->ask("SELECT count(*) FROM gone");
-$f->poll_sql($waiting, 1);
+await_waiting(1);
 go_on();
 like($s->answer, qr/ERROR:  40001/, 'a change of the definition ends the wait');
 like($s->query("SELECT count(*) FROM gone"), qr/ERROR:  42P01/, 'and is there');
@@ -223,12 +255,12 @@ like($token, qr/^[0-9a-f]{8}:\d+$/, 'a token');
 is($f->sql("SET paxos.read_consistency = session; SELECT v FROM t WHERE id = 1"), $value - 1, 'session: another session\'s writes need not be seen');
 $s->query("SET paxos.read_consistency = session; SET paxos.session_token = '$token'");
 $s->ask("SELECT v FROM t WHERE id = 1");
-$f->poll_sql($waiting, 1);
+await_waiting(1);
 ok(!$s->answered, 'session: with the token of the writer it waits');
 my $rr = $f->session;
 $rr->query("SET paxos.statement_timeout = '120s'; SET paxos.read_consistency = session; SET paxos.session_token = '$token'");
 $rr->ask("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT v FROM t WHERE id = 1; COMMIT");
-$f->poll_sql($waiting, 2);
+await_waiting(2);
 go_on();
 is($s->answer, $value, 'and shows what was written');
 is($rr->answer, $value, 'in REPEATABLE READ too');
@@ -251,7 +283,7 @@ is($f->sql("SET paxos.read_consistency = bounded; SET paxos.max_staleness = '1h'
 is($f->sql("SELECT read_indexes FROM paxos.stats"), $asked, 'and nobody is asked');
 $s->query("SET paxos.read_consistency = bounded; SET paxos.max_staleness = 0; RESET paxos.session_token");
 $s->ask("SELECT v FROM t WHERE id = 1");
-$f->poll_sql($waiting, 1);
+await_waiting(1);
 go_on();
 is($s->answer, $value, 'bounded by nothing: the new state');
 
@@ -261,6 +293,19 @@ is($f->sql("SET paxos.read_consistency = bounded; SET paxos.max_staleness = '1h'
 $f->fails("SET paxos.statement_timeout = '500ms'; SET paxos.read_consistency = bounded; SET paxos.max_staleness = 1; SELECT v FROM t", '57P03', qr/not confirmed/, 'but not beyond the bound');
 $f->fails("SET paxos.statement_timeout = '500ms'; SET paxos.read_consistency = linearizable; SELECT v FROM t", '57P03', qr/not confirmed/, 'linearizable: not at all');
 is($f->sql("SET paxos.read_consistency = linearizable; SELECT count(*) FROM mine"), 1, 'local tables are not concerned');
-$_->sigcont for $leader, $other;
+$c->stop_all;
+
+# ---- A learner that hangs, in a cluster that has never used a lock ----
+$c = PaxosCluster->new(nodes => 3, impatient => 1, conf => 'paxos.row_locks = local');
+$leader = $c->await_followers;
+($f) = grep { $_ != $leader } $c->nodes;
+$s = $f->session;
+$s->query("SET paxos.statement_timeout = '500ms'; SET statement_timeout = '60s'; SET paxos.max_staleness = 0");
+$f->held_back(sub {
+	$leader->sql("SELECT paxos_kv_put('k', '1')");
+	like($s->query("TABLE paxos.kv"), qr/57P03: this node did not catch up/, 'the wait ends with paxos.statement_timeout');
+	like($s->query("SET paxos.read_consistency = bounded; BEGIN ISOLATION LEVEL REPEATABLE READ"),
+		qr/57P03: this node did not catch up/, 'also in BEGIN');
+});
 
 done_testing;

@@ -1,11 +1,12 @@
 # Sessions of one node lock rows again and again, in every way and several of them the same row,
 # while other nodes change them: the learner takes the rows from them, waits for nobody, and never fails.
+# With paxos.row_locks = local, under which transactions of different nodes conflict instead of waiting.
 use strict;
 use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 3);
+my $c = PaxosCluster->new(nodes => 3, conf => "paxos.row_locks = local");
 $c->await_leader;
 my ($n1, $n2) = $c->nodes;
 $n1->sql("CREATE TABLE r (id int PRIMARY KEY, v int NOT NULL) USING paxos");

@@ -8,7 +8,7 @@ use Test::More;
 # Without cluster-wide locks the leader grades nobody, so a node cannot tell that an unreachable member is at work.
 my $cluster = PaxosCluster->new(
 	relay => 1,
-	conf => "paxos.election_timeout = '3s'\npaxos.connect_timeout = '1s'\npaxos.row_locks = local\npaxos.table_locks = local");
+	conf => "paxos.election_timeout = '3s'\npaxos.connect_timeout = '1s'\npaxos.row_locks = local");
 my $leader = $cluster->await_leader;
 $cluster->await_followers;
 my ($origin, $late) = grep { $_ != $leader } $cluster->nodes;
@@ -146,7 +146,7 @@ $cluster->stop_all;
 
 # ---- the origin ceases to be a member while it waits for the others, which it does outside a transaction ----
 
-$cluster = PaxosCluster->new(conf => "paxos.election_timeout = '3s'\npaxos.transparent_reads = on");
+$cluster = PaxosCluster->new(conf => "paxos.election_timeout = '3s'");
 $origin = $cluster->await_followers;
 ($late) = grep { $_ != $origin } $cluster->nodes;
 $admin = $origin->session;

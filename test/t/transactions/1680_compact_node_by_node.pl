@@ -133,7 +133,7 @@ $s = $n1->session;
 $s->query('REINDEX TABLE pgbench_tellers');
 $c->await_equal;
 $s->query('BEGIN; SELECT count(*) FROM pgbench_tellers');
-$n2->sql('SET paxos.table_locks = local; TRUNCATE pgbench_tellers');
+$n2->sql('SET paxos.row_locks = local; TRUNCATE pgbench_tellers');
 is($n1->sql_after_barrier('SELECT count(*) FROM pgbench_tellers'), 0, "a session's next transaction yields as usual");
 $s->close;
 

@@ -1,5 +1,6 @@
 # What a transaction knows of a table is of the lock under which it looked, and that may be
 # weak, or gone with a savepoint: a unique index that comes behind it is heeded.
+# With paxos.row_locks = local, under which transactions of different nodes conflict instead of waiting.
 #
 # Fails without each of these:
 #	a table touched only in a savepoint that was rolled back is not named to other nodes, which
@@ -9,7 +10,7 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 3);
+my $c = PaxosCluster->new(nodes => 3, conf => "paxos.row_locks = local");
 $c->await_leader;
 my @n = $c->nodes;
 

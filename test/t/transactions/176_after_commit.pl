@@ -1,11 +1,12 @@
 # A procedure whose transaction has been committed is cancelled, shortly after the learner has cancelled an
 # earlier transaction of it: it is not told 40001, by which its caller would do again what is done.
+# With paxos.row_locks = local, under which transactions of different nodes conflict instead of waiting.
 use strict;
 use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 3, conf => "paxos.yield_timeout = '20s'\n");
+my $c = PaxosCluster->new(nodes => 3, conf => "paxos.row_locks = local\npaxos.yield_timeout = '20s'\n");
 $c->await_leader;
 my @n = $c->nodes;
 $n[0]->sql("CREATE TABLE account (id int PRIMARY KEY, balance int NOT NULL) USING paxos");

@@ -61,7 +61,7 @@ sub met_while
 	$reader->query($_) for "BEGIN", "SELECT count(*) FROM c", @before;
 	$reader->ask($statement);
 	$n->poll_sql("SELECT $waits FROM pg_stat_activity WHERE pid = $reader->{pid}");
-	$n2->sql_after_barrier("ALTER TABLE c ADD COLUMN x" . ++$column . " int");
+	$n2->sql("SET paxos.row_locks = local; ALTER TABLE c ADD COLUMN x" . ++$column . " int");
 	my $said = $reader->answer;
 	$reader->query("ROLLBACK");
 	return $said;

@@ -1,5 +1,6 @@
 # A session that is idle in a transaction, in the way of a change of another node: its transaction is
 # aborted where it is, the connection stays, and its client hears 40001 when it speaks next.
+# With paxos.row_locks = local, under which transactions of different nodes conflict instead of waiting.
 #
 # Fails without each of these:
 #	the abort of an idle transaction is for all its savepoints (at_invalidation) ("savepoints in each
@@ -17,7 +18,7 @@ use PaxosWire qw(parse bind_portal execute flush_point sync_point);
 use Test::More;
 
 # Nobody may be ended by time: all of this has to work without the termination that comes behind it.
-my $c = PaxosCluster->new(nodes => 2, conf => "paxos.yield_timeout = '60s'\n");
+my $c = PaxosCluster->new(nodes => 2, conf => "paxos.row_locks = local\npaxos.yield_timeout = '60s'\n");
 $c->await_leader;
 my ($n1, $n2) = $c->nodes;
 $n1->sql("CREATE TABLE item (id int PRIMARY KEY, v int NOT NULL) USING paxos");

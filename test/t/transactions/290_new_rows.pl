@@ -71,7 +71,7 @@ my $insert = 'INSERT INTO plain SELECT i, 0 FROM generate_series(1, 100) i';
 sub says_new
 {
 	$n1->await_log_table;
-	return $n1->sql('SELECT get_byte(value, 98) & 4 <> 0 FROM paxos.log_entry WHERE length(value) > 98 AND get_byte(value, 57) = 5 ORDER BY slot DESC LIMIT 1');
+	return $n1->sql('SELECT get_byte(value, 106) & 4 <> 0 FROM paxos.log_entry WHERE length(value) > 106 AND get_byte(value, 57) = 5 ORDER BY slot DESC LIMIT 1');
 }
 
 sub transaction
@@ -108,7 +108,7 @@ $n1->sql('DROP TRIGGER seven ON plain');
 # One of the keys is taken by a transaction of another node that has not been decided.
 $c->await_equal;
 my $other = $n2->session;
-is($other->query($_), '', $_) for 'BEGIN', 'INSERT INTO plain VALUES (50, 50)';
+is($other->query($_), '', $_) for 'BEGIN', 'SET paxos.row_locks = local', 'INSERT INTO plain VALUES (50, 50)';
 $n1->sql($insert);
 like($other->query('COMMIT'), qr/40001/, 'a session in the way');
 agree('plain', 'the rows are there');

@@ -1,5 +1,6 @@
 # Clients of three nodes change one row in transactions, and begin again when they lose: none of them
 # starves, whether it is one of many on the node that leads or alone on another.
+# With paxos.row_locks = local, under which transactions of different nodes conflict instead of waiting.
 #
 # Fails without paxos_hand_over(): the learner ends one transaction after the other until it has the row.
 use strict;
@@ -7,7 +8,7 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 3);
+my $c = PaxosCluster->new(nodes => 3, conf => "paxos.row_locks = local");
 my $leader = $c->await_leader;
 my @other = grep { $_ != $leader } $c->nodes;
 my %clients = ($leader->id => 12, $other[0]->id => 3, $other[1]->id => 1);

@@ -1,5 +1,6 @@
 # Sessions of one node that want the same row: one waits at the row, and the others in order behind it, so
 # that a commit wakes one of them and not all.
+# With paxos.row_locks = local.  Otherwise they wait at the lock manager.
 #
 # Fails without stand_in_queue() in row_locks/queue.c ("one waits at the row", "the others sleep on"); without
 # may_be_ours() who has the row waits for who waits for it.  Fails without paxos_row_queue_call_next() ("the next one
@@ -9,7 +10,7 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 1, conf => "paxos.advisory_locks = local\n");
+my $c = PaxosCluster->new(nodes => 1, conf => "paxos.row_locks = local\npaxos.advisory_locks = local\n");
 my $n = $c->await_leader;
 
 $n->sql('CREATE TABLE hot (id int PRIMARY KEY, had text NOT NULL) USING paxos');

@@ -22,7 +22,7 @@ my $load = "INSERT INTO large SELECT i, -i FROM generate_series(1, $rows) i";
 # Parts go when their set is applied.  A session that cannot make way keeps them there, to be counted.
 my $holder = $other->session;
 my $pid = $holder->query('SELECT pg_backend_pid()');
-$holder->query('BEGIN; LOCK TABLE large IN SHARE MODE');
+$holder->query('BEGIN; SET paxos.row_locks = local; LOCK TABLE large IN SHARE MODE');
 PaxosCluster::stand_still($pid);
 $origin->sql($load);
 my $slot = $origin->sql('SELECT paxos_barrier()');

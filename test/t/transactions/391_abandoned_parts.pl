@@ -1,14 +1,16 @@
 # A transaction commits after a statement has failed while it was sending parts of the write set.
+# With paxos.row_locks = local, so that the first wait of DDL is that for a part.
 use strict;
 use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 2);
+my $c = PaxosCluster->new(nodes => 2, conf => "paxos.row_locks = local");
 my ($n1, $n2) = $c->nodes;
 $n1->sql("CREATE TABLE $_ (id int PRIMARY KEY, v text) USING paxos") for 't', 'u';
 $c->await_equal;
 my $s = $n1->session;
+$s->query('SET paxos.read_consistency = local');
 my $alter = 'ALTER TABLE u ADD w int';
 
 # The first statement sends the earlier rows, and the second a part that holds its table.

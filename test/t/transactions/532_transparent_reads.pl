@@ -115,7 +115,7 @@ is($errors, '', 'a table can be used on another node at once');
 
 while_lagging(
 	sub {
-		$author->ask(q{SET paxos.table_locks = local; BEGIN; CREATE TABLE fresh (id int PRIMARY KEY); CREATE TYPE mood AS ENUM ('good'); }
+		$author->ask(q{SET paxos.row_locks = local; BEGIN; CREATE TABLE fresh (id int PRIMARY KEY); CREATE TYPE mood AS ENUM ('good'); }
 			  . q{CREATE FUNCTION one() RETURNS int RETURN 1; ALTER TABLE altered ADD extra int DEFAULT 7; COMMIT});
 		$leader->poll_sql(q{SELECT to_regclass('fresh') IS NOT NULL});
 		ok(!$author->answered, 'DDL waits for the other members');

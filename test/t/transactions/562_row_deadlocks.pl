@@ -9,7 +9,7 @@ use PaxosCluster;
 use PaxosDeadlock;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 3, conf => "paxos.row_locks = cluster\ndeadlock_timeout = 200ms\n");
+my $c = PaxosCluster->new(nodes => 3, conf => "deadlock_timeout = 200ms\n");
 my $leader = $c->await_followers;
 my ($near, $far) = grep { $_ != $leader } $c->nodes;
 $leader->sql($_) for 'CREATE TABLE item (id int PRIMARY KEY, n int NOT NULL DEFAULT 0) USING paxos',

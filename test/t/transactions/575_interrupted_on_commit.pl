@@ -1,10 +1,11 @@
 # A conflict that cancels ON COMMIT DELETE ROWS leaves no damaged index (src/writeset/on_commit.c).
+# With paxos.row_locks = local, under which transactions of different nodes conflict instead of waiting.
 use strict;
 use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 2);
+my $c = PaxosCluster->new(nodes => 2, conf => "paxos.row_locks = local");
 my ($n1, $n2) = $c->nodes;
 $n1->sql('CREATE TABLE t (id int PRIMARY KEY, v int) USING paxos; INSERT INTO t VALUES (0, 0)');
 $c->await_equal;

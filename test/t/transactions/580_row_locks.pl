@@ -1,4 +1,4 @@
-# With paxos.row_locks = cluster, transactions on different nodes wait for each other's rows as they would on one
+# Transactions on different nodes wait for each other's rows as they would on one
 # server, and then see what the other has done.
 #
 # Fails without each of these:
@@ -11,7 +11,7 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 3, conf => 'paxos.row_locks = cluster');
+my $c = PaxosCluster->new(nodes => 3);
 my $leader = $c->await_followers;
 my ($near, $far) = grep { $_ != $leader } $c->nodes;
 $leader->sql($_) for (

@@ -5,7 +5,7 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 3, conf => 'paxos.row_locks = cluster');
+my $c = PaxosCluster->new(nodes => 3);
 my $leader = $c->await_followers;
 my ($busy, $quiet) = grep { $_ != $leader } $c->nodes;
 $leader->sql('CREATE TABLE item (id int PRIMARY KEY, n int NOT NULL DEFAULT 0) USING paxos');

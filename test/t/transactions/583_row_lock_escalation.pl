@@ -10,7 +10,7 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 2, conf => 'paxos.row_locks = cluster');
+my $c = PaxosCluster->new(nodes => 2);
 my ($near, $far) = $c->nodes;
 $near->sql($_) for 'CREATE TABLE event (id int PRIMARY KEY, n int NOT NULL DEFAULT 0) USING paxos',
   'CREATE TABLE job (id int PRIMARY KEY, n int NOT NULL DEFAULT 0) USING paxos',

@@ -7,7 +7,7 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 2, conf => "paxos.row_locks = cluster\npaxos.yield_timeout = 1min");
+my $c = PaxosCluster->new(nodes => 2, conf => "paxos.yield_timeout = 1min");
 my ($near, $far) = $c->nodes;
 $near->sql($_) for 'CREATE TABLE booking (id int PRIMARY KEY, during int4range, n int, EXCLUDE USING gist (during WITH &&)) USING paxos',
   q{INSERT INTO booking VALUES (1, '[1,2)', 0), (2, '[2,3)', 0), (3, '[3,4)', 0)};

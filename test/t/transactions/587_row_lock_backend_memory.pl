@@ -6,7 +6,7 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 1, conf => 'paxos.row_locks = cluster');
+my $c = PaxosCluster->new(nodes => 1);
 my ($node) = $c->nodes;
 $node->sql($_) for 'CREATE TABLE t (id numeric PRIMARY KEY) USING paxos', 'INSERT INTO t SELECT generate_series(1, 30000)';
 

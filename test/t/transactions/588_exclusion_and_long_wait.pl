@@ -7,7 +7,7 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 2, conf => 'paxos.row_locks = cluster');
+my $c = PaxosCluster->new(nodes => 2);
 my ($near, $far) = $c->nodes;
 
 # Because of the index on n, an update of n needs new index entries.

@@ -8,13 +8,13 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 2, conf => 'paxos.row_locks = cluster');
+my $c = PaxosCluster->new(nodes => 2);
 my ($near, $far) = $c->nodes;
 $near->sql($_) for 'CREATE TABLE t (id int PRIMARY KEY, n int) USING paxos', 'INSERT INTO t VALUES (1, 0)';
 $c->await_equal;
 my ($holder, $waiter) = ($near->session, $far->session);
 
-$holder->query('BEGIN; LOCK t; COMMIT');
+$holder->query('BEGIN; SET LOCAL paxos.row_locks = local; LOCK t; COMMIT');
 $holder->query('BEGIN; UPDATE t SET n = n + 1');
 $c->await_equal;
 $waiter->ask('BEGIN; UPDATE t SET n = n + 1 RETURNING n');

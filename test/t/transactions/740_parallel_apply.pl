@@ -17,9 +17,9 @@ sub others_go_on
 {
 	my ($name) = @_;
 	local $Test::Builder::Level = $Test::Builder::Level + 1;
-	my $before = $n1->sql('SET paxos.read_consistency = linearizable; SELECT n FROM small');
+	my $before = $n1->sql('SELECT n FROM small');
 	$_->sql('UPDATE small SET n = n + 1 WHERE id = 1; BEGIN; UPDATE small SET n = n + 1; COMMIT') for $n1, $n2, $n3;
-	is($n3->sql('SET paxos.read_consistency = linearizable; SELECT n FROM small'), $before + 6, "$name: another table is written on all nodes");
+	is($n3->sql('SELECT n FROM small'), $before + 6, "$name: another table is written on all nodes");
 	return;
 }
 

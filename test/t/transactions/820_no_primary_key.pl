@@ -90,6 +90,7 @@ is( $c->same_everywhere(
 # ---- conflicts, with local locks ----
 
 my ($here, $there) = ($n[0]->session, $n[1]->session);
+$_->query('SET paxos.row_locks = local') for $here, $there;
 $n[0]->sql("CREATE TABLE counter (name text, n int); INSERT INTO counter VALUES ('a', 0), ('b', 0); CREATE TABLE label (name text REFERENCES tag (name))");
 $c->await_equal;
 my $add = sub { "UPDATE counter SET n = n + 1 WHERE name = '$_[0]'" };
@@ -113,7 +114,7 @@ is(rows('counter', 'after the conflict'), '(a,2) (b,1)', 'and no update is lost'
 
 # ---- cluster-wide locks ----
 
-$_->query('SET paxos.row_locks = cluster') for $here, $there;
+$_->query('RESET paxos.row_locks') for $here, $there;
 
 sub after_waiting
 {
