@@ -4,7 +4,7 @@
  *
  * The leader judges (core/px_fitness.c), and tells all nodes with its appointments of the lock manager
  * (row_locks/manager.c).  Row locks, table locks, sequences, waits for the learner and monitoring all ask here.  A
- * cluster that uses neither locks nor ordered sequences judges nobody, and all its nodes count as fit.
+ * cluster judges nobody, and all its nodes count as fit, until it uses a lock or an ordered sequence, or a wait outlasts its timeout.
  *
  * Being unfit for a moment is no error: sessions wait, for paxos.statement_timeout at most.
  *

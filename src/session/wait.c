@@ -117,6 +117,14 @@ learner_at_work(void)
 	return at_work && paxos_is_fit(paxos_shared->node_id);
 }
 
+/* May a wait outlast its timeout?  A learner that hangs makes its node unfit only if the leader grades the nodes. */
+static bool
+may_wait_on(void)
+{
+	paxos_fitness_want();
+	return learner_at_work();
+}
+
 static bool
 knows_leader(void)
 {
@@ -535,7 +543,7 @@ copy_command(PaxosCell *cell, const char *command, Size len, dsa_pointer *bytes)
 static bool
 extends_timeout(Submitted what)
 {
-	return (what == DEFINITION || paxos_row_locks == PAXOS_LOCKS_CLUSTER) && learner_at_work();
+	return (what == DEFINITION || paxos_row_locks == PAXOS_LOCKS_CLUSTER) && may_wait_on();
 }
 
 /* Half of the memory is left for urgent commands, results, and what other nodes forward. */
@@ -946,7 +954,7 @@ await_read(int number, px_usec deadline, bool outlasts_learner)
 	while ((state = look(number)) != PAXOS_CELL_DONE)
 	{
 		if (outlasts_learner && state == PAXOS_CELL_WAIT_APPLIED && deadline != 0 &&
-			paxos_now_us() >= deadline && learner_at_work())
+			paxos_now_us() >= deadline && may_wait_on())
 			deadline = deadline_from(paxos_now_us());
 		if (is_terminating() || QueryCancelPending || (deadline != 0 && paxos_now_us() >= deadline))
 		{
