@@ -44,6 +44,7 @@
 #include "base/stand_aside.h"
 #include "command/command.h"
 #include "command/result.h"
+#include "leases/advisory_fence.h"
 #include "sequences/catalog.h"
 #include "sequences/counter.h"
 #include "sequences/mode.h"
@@ -243,12 +244,17 @@ submit(uint64 id, const px_range_command *range_command)
 								 .sql = paxos_deparse_range_command(id, range_command),
 								 .schema = "",
 								 .owner = ""};
+	if (range_command->action == PX_RANGE_SET)
+		command.lease = paxos_advisory_lease;
 	bytes = paxos_command_encode(&command, &len);
 	bytes = paxos_submit_part(bytes, len, false, &len);
 	paxos_command_decided = decided;
 	paxos_rowless_commands++;
 	if (paxos_result_decode(bytes, len, &result) && result.failed)
+	{
+		paxos_advisory_fence_check_result(&result);
 		paxos_result_raise(&result);
+	}
 }
 
 static void

@@ -2,7 +2,7 @@
 # the lock, or never: for every kind of write and of lock.
 #
 # Fails without each of these:
-#	the lease in the header of a command (apply/command.c) ("single-row", "paxos_cas()", "DDL")
+#	the lease in the header of a command (apply/command.c) ("single-row", "paxos_cas()", "DDL", "setval()")
 #	the key of the lease in a write set (paxos_advisory_fence_add_key) ("several rows", "block")
 use strict;
 use warnings;
@@ -15,7 +15,8 @@ my ($n1, $n2, $n3) = $c->nodes;
 $n1->sql($_)
   for 'CREATE TABLE t (id int PRIMARY KEY, n int) USING paxos',
   'INSERT INTO t SELECT i, 0 FROM generate_series(1, 20) i',
-  'CREATE TABLE numbered (id serial PRIMARY KEY) USING paxos';
+  'CREATE TABLE numbered (id serial PRIMARY KEY) USING paxos',
+  'SET paxos.sequences = interleaved; CREATE TABLE spread (id serial PRIMARY KEY) USING paxos';
 $c->await_equal;
 
 my $key = 0;
@@ -64,6 +65,8 @@ write_late('paxos_txn()', $lock,
 # A cluster-wide table lock would wait for the learner.
 write_late('DDL', "SET paxos.row_locks = local; $lock", 'CREATE INDEX late ON t (n)', "SELECT to_regclass('late') IS NULL");
 write_late('setval()', $lock, "SELECT setval('numbered_id_seq', 100000)", 'SELECT last_value < 100000 FROM numbered_id_seq');
+write_late('setval() of an interleaved sequence', $lock, "SELECT setval('spread_id_seq', 100000)",
+	"SELECT last_value < 100000 OR inet_server_port() = $n1->{port} FROM spread_id_seq");
 
 is($n2->sql($cas), 't', 'the request id of a fenced write can be used again');
 
