@@ -40,7 +40,7 @@ sub overtaken
 	my $pid = $n->worker_pid('proposer');
 	PaxosCluster::stand_still($pid);
 	my $h = $n->start_sql($second, options => '-c paxos.read_consistency=local');
-	$n->poll_sql("SELECT queue_bytes > 0 FROM paxos.stats");
+	$n->poll_sql("SELECT queue_cells > 0 FROM paxos.stats");
 	$leader->sql($first);
 	kill 'CONT', $pid;
 	return $n->finish_sql($h);
@@ -54,6 +54,7 @@ for my $first ("DROP TABLE p CASCADE", "ALTER TABLE p DROP CONSTRAINT p_pkey CAS
 	is(overtaken($first, "ALTER TABLE k RENAME CONSTRAINT k_p_fkey TO otherwise")->{sqlstate}, '42704', "$first: who speaks of its foreign key hears that there is none");
 }
 $c->await_equal;
+is($n1->sql("SELECT count(*) FROM paxos.log WHERE description ~ 'otherwise'"), 3, 'at its slot');
 
 # ---- a statement about definitions that is in the log's way --------------------------------
 $n1->sql("CREATE TABLE w (id int PRIMARY KEY, v int) USING paxos");
