@@ -10,6 +10,9 @@ my ($n1, $n2) = $c->nodes;
 my $RETURNS = 'RETURNS trigger LANGUAGE plpgsql AS';
 my $PRIVATE = q{RETURNS trigger SECURITY DEFINER LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'};
 
+# These sessions must not wait for the apply worker.
+local $ENV{PGOPTIONS} = '-c paxos.read_consistency=local -c paxos.report_read_only=off';
+
 sub prepare_node
 {
 	my ($node) = @_;

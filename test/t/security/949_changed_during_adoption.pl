@@ -23,6 +23,9 @@ CREATE EVENT TRIGGER pause ON ddl_command_start WHEN TAG IN ('CREATE TABLE') EXE
 ALTER EVENT TRIGGER pause ENABLE ALWAYS;
 END
 
+# These sessions must not wait for the apply worker.
+local $ENV{PGOPTIONS} = '-c paxos.read_consistency=local -c paxos.report_read_only=off';
+
 my $ENUM = q{CREATE TYPE %s AS ENUM ('a')};
 my $DOMAIN = 'CREATE DOMAIN %s AS int CONSTRAINT positive CHECK (VALUE > 0)';
 my $COMPOSITE = 'CREATE TYPE %s AS (a int)';
