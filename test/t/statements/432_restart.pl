@@ -1,12 +1,13 @@
 # An autocommit statement starts over with another plan (src/writeset/restart.c): on the ordinary path
 # if it is too large for the single-row fast path, and planned again if DDL through another node has
-# overtaken it.  Its client sees neither.
+# overtaken it.  Its client sees neither.  The overtaken statements lock and read locally, or they would wait instead.
 use strict;
 use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 3);
+# DDL waits that long for a node that lags, and then counts it as having missed the DDL.
+my $c = PaxosCluster->new(nodes => 3, conf => "paxos.election_timeout = '30s'");
 my (undef, $other, $n) = $c->nodes;
 
 # ---- too large or too deep for the fast path ----
@@ -48,23 +49,31 @@ for my $case (
 
 # ---- DDL through another node ----
 
-# Plans and sends the statement while this node has not yet applied the DDL.
+my $LOCAL = '-c paxos.row_locks=local -c paxos.read_consistency=local -c paxos.report_read_only=off';
+my ($author, $observer) = map { $_->session } $other, $n;
+$author->query('SET paxos.row_locks = local');
+$other->sql(q{SELECT paxos_transfer_leadership('1')});
+
+# The statement is planned and waits to be sent.  Then the DDL is decided, and this node has not applied it.
 sub overtaken
 {
 	my ($ddl, $sql) = @_;
+	my $proposer = $n->worker_pid('proposer');
+	my $waits = q{SELECT count(*) = 1 FROM pg_stat_activity WHERE wait_event_type = 'Extension' AND};
 	$c->await_equal;
 	my $running = $n->held_back(sub {
-		$other->sql($ddl);
-		my $handle = $n->start_sql($sql, name => 'overtaken');
-		$n->poll_sql(q{SELECT count(*) = 1 FROM pg_stat_activity WHERE application_name = 'overtaken' AND wait_event_type = 'Extension'});
+		PaxosCluster::stand_still($proposer);
+		my $handle = $n->start_sql($sql, name => 'overtaken', options => $LOCAL);
+		PaxosCluster::poll('the statement waits', sub { $observer->query("$waits application_name = 'overtaken'") eq 't' });
+		$author->ask($ddl);
+		PaxosCluster::poll('the DDL is committed', sub { $author->answered || $other->sql("$waits pid = $author->{pid} AND state = 'idle'") eq 't' });
+		kill 'CONT', $proposer;
 		return $handle;
 	});
 	my $result = $n->finish_sql($running);
-	return $result->{ok} ? $result->{out} : $result->{sqlstate};
+	return $author->answer . ($result->{ok} ? $result->{out} : $result->{sqlstate});
 }
 
-# DDL asks every member beforehand, and waits this long for one that lags.
-$other->sql("ALTER SYSTEM SET paxos.connect_timeout = '400ms'; SELECT pg_reload_conf()");
 my $added = 0;
 for my $path ([ 'fast path', 'id = 1' ], [ 'write set', 'id + 0 = 1' ])
 {
@@ -86,7 +95,7 @@ for my $path ([ 'fast path', 'id = 1' ], [ 'write set', 'id + 0 = 1' ])
 	is($c->same_everywhere('SELECT n FROM counter', "$name: all nodes agree"), 15, "$name: every update took effect once");
 }
 
-$other->sql('CREATE TABLE item (id serial PRIMARY KEY) USING paxos');
+$other->sql('SET paxos.sequences = interleaved; CREATE TABLE item (id serial PRIMARY KEY) USING paxos');
 is(overtaken('ALTER TABLE item ADD state int NOT NULL DEFAULT 5', 'INSERT INTO item DEFAULT VALUES; SELECT state FROM item'),
 	5, 'a new row gets the default of the new column');
 
@@ -117,10 +126,9 @@ $n->fails('SELECT with_sequence()', '0A000', qr/consensus tables and local/, 'a 
 $n->sql($_) for 'DROP EXTENSION file_fdw CASCADE', 'SELECT paxos_replicate_database()';
 $n->sql('CREATE TABLE aside (id int PRIMARY KEY); CREATE VIEW front AS SELECT id FROM item');
 $n->sql('CREATE RULE r AS ON INSERT TO front DO INSTEAD INSERT INTO item (id) VALUES (new.id)');
-my $LOCAL = 'SET paxos.read_consistency = local; SET paxos.row_locks = local';
 is( overtaken(
-		"$LOCAL; ALTER TABLE item ADD later int",
-		"$LOCAL; PREPARE a AS INSERT INTO aside VALUES (1)\\; PREPARE b AS INSERT INTO front SELECT 300 FROM generate_series(1, 1); EXECUTE b;"
+		'ALTER TABLE item ADD later int',
+		"PREPARE a AS INSERT INTO aside VALUES (1)\\; PREPARE b AS INSERT INTO front SELECT 300 FROM generate_series(1, 1); EXECUTE b;"
 		  . ' SELECT (SELECT count(*) FROM aside), (SELECT count(*) FROM item WHERE id = 300)'),
 	'0|1',
 	'EXECUTE of a statement that a rule has replaced does not run another one of the same string');
