@@ -151,8 +151,10 @@ paxos_activity(PG_FUNCTION_ARGS)
 		LWLockRelease(paxos_queue_lock);
 
 		what = awaited(state, &node);
+
+		/* Without a leader, no lock is granted and no holder commits. */
 		if (what == NULL)
-			what = kinds[waits.kind];
+			what = waits.kind == PAXOS_WAIT_ROW_LOCK && !node.led ? "leader" : kinds[waits.kind];
 		if (what == NULL || proc->pid == 0 ||
 			!(sees_all || has_privs_of_role(GetUserId(), proc->roleId)))
 			continue;
