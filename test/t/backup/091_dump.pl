@@ -70,7 +70,8 @@ for my $table ('hall', 'ticket', 'count')
 }
 is($m->sql("SELECT count(*) FROM ticket WHERE holder = 'NOBODY'"), 4, 'the trigger runs');
 
-# A name that is taken elsewhere is no matter, and what cannot be serial is said.
+# For an interleaved sequence, a name that is taken elsewhere is no matter.  What cannot be serial is said.
+$m->sql('ALTER DATABASE postgres SET paxos.sequences = interleaved');
 $new->node(1)->sql("CREATE TABLE mine_id_seq () USING heap");
 $m->sql("CREATE TABLE mine (id bigint NOT NULL, v text) USING paxos");
 $m->sql("CREATE SEQUENCE mine_id_seq");

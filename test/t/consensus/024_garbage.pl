@@ -13,7 +13,8 @@ use Test::More;
 my $seed = $ENV{PAXOS_SEED} // 20260101;
 my $calls = $ENV{PAXOS_GARBAGE} // 3000;
 
-my $c = PaxosCluster->new(nodes => 3);
+# A good call of paxos.pg_notify() would be in the log.
+my $c = PaxosCluster->new(nodes => 3, conf => 'paxos.notify = off');
 
 # A second election, so that there is a lower ballot to send; then no more: what
 # the acceptor has promised shall stand still.

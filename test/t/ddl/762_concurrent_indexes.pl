@@ -93,14 +93,16 @@ settled('', 'on any node');
 $n3->sql('UPDATE t SET a = 3 WHERE id = 3');
 $c->await_equal;
 
+# With local locks, the change of a unique column is a keyed operation, which meets the index only at its slot.
+my @local = (options => '-c paxos.row_locks=local');
 start_held('CREATE UNIQUE INDEX CONCURRENTLY ua ON t (a)');
-is($n3->try('UPDATE t SET a = 2 WHERE id = 3')->{err}, '', 'a write that does not fit takes effect');
+is($n3->try('UPDATE t SET a = 2 WHERE id = 3', @local)->{err}, '', 'a write that does not fit takes effect');
 # As in PostgreSQL, the message depends on which scan of the build finds the row.
 like(finish(), qr/23505: (?:could not create unique index|duplicate key value violates unique constraint) "ua"/, 'and the index is not created');
 settled('', 'on any node');
 
 start_held('CREATE INDEX CONCURRENTLY inverse ON t ((1000 / a))');
-is($n2->try('UPDATE t SET a = 0 WHERE id = 3')->{err}, '', 'the same with an expression');
+is($n2->try('UPDATE t SET a = 0 WHERE id = 3', @local)->{err}, '', 'the same with an expression');
 like(finish(), qr/22012/, 'which fails in the build');
 settled('', 'on any node');
 $n3->sql('UPDATE t SET a = 3 WHERE id = 3');

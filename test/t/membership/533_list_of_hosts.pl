@@ -1,4 +1,4 @@
-# In a replicated database, a client with a list of hosts passes over nodes that cannot write.  Monitoring and repair
+# A client with a list of hosts passes over nodes that cannot write.  Monitoring and repair
 # work on such nodes, and their connections can write as soon as the node can.
 use strict;
 use warnings;
@@ -18,12 +18,12 @@ sub chosen
 	return (map { $_->id } grep { $_->{port} eq $port } @nodes)[0] // 0;
 }
 
-is(chosen($witness, $n1), 3, 'without the call, any node is taken');
+is(chosen($witness, $n1), 1, 'a witness is passed over if only some tables are replicated');
 $n1->sql('SELECT paxos_replicate_database()');
 $n1->sql('CREATE TABLE t (id int PRIMARY KEY)');
 
 # ---- a witness ----
-is(chosen($witness, $n2, $n1), 2, 'a witness is passed over');
+is(chosen($witness, $n2, $n1), 2, 'and in a replicated database');
 is($witness->sql('SHOW transaction_read_only; SHOW default_transaction_read_only'), "on\non", 'SHOW says the same');
 is($witness->sql('SET paxos.report_read_only = off; SHOW transaction_read_only'), 'on', 'whatever the setting, because its database is closed');
 is($witness->sql('SHOW transaction_read_only', database => 'template1'), 'off', 'other databases are not concerned');
