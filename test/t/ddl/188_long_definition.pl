@@ -26,10 +26,10 @@ my $row;
 $n[1]->held_back(sub {
 	$s->ask("CREATE INDEX by_name ON t (name)");
 	outlasts($s);
-	$row = $n[1]->try("SET paxos.statement_timeout = '3s'; UPDATE t SET name = 'two' WHERE id = 1");
+	$row = $n[1]->try("SET paxos.row_locks = local; SET paxos.statement_timeout = '3s'; SELECT paxos_kv_put('behind', '1')");
 });
 is($s->answer, '', 'CREATE INDEX took longer than paxos.statement_timeout, and has succeeded');
-is($row->{sqlstate}, '40003', 'a row behind it is waited for that long only');
+is($row->{sqlstate}, '40003', 'with local locks, a row behind it is waited for that long only');
 $c->same_everywhere("SELECT indexname FROM pg_indexes WHERE tablename = 't' ORDER BY 1", 'the index is everywhere');
 
 # Who stops waiting is told the truth, and can ask.

@@ -114,11 +114,12 @@ $old->query('BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1');
 is($s->query("CREATE INDEX CONCURRENTLY ON j ((raw::jsonb ->> 'id'))"), '', 'such an index is built as by CREATE INDEX');
 $old->query('ROLLBACK');
 
-# ---- cancel; REINDEX ----
+# ---- cancel; REINDEX, which passes the build with local locks ----
+$s->query('SET paxos.row_locks = local');
 start_held('CREATE UNIQUE INDEX CONCURRENTLY ua ON t (a)');
 my $name = $n3->sql("SELECT indexrelid::regclass $pending");
 $n3->fails($_, '55006', qr/being built/, $_, user => 'app') for "DROP INDEX $name", "ALTER INDEX $name RENAME TO mine";
-$n3->sql('REINDEX TABLE t', user => 'app');
+$n3->sql('REINDEX TABLE t', user => 'app', @local);
 is($n3->sql("SELECT indisvalid $pending"), 't', 'REINDEX makes a pending index valid');
 unlike($n3->sql("SELECT paxos_table_definition('t')"), qr/paxos_build/, 'but not part of the table');
 $n1->sql("SELECT pg_cancel_backend($s->{pid})");
@@ -128,18 +129,19 @@ $old->query('ROLLBACK');
 
 $s->query('CREATE TABLE bag (a int, b int) USING paxos; INSERT INTO bag VALUES (1, 1), (2, 2)');
 start_held('CREATE UNIQUE INDEX CONCURRENTLY ON bag (a)');
-$n3->sql('REINDEX TABLE bag; DELETE FROM bag WHERE a = 1', user => 'app');
+$n3->sql('REINDEX TABLE bag; DELETE FROM bag WHERE a = 1', user => 'app', @local);
 $c->await_equal;
 is(finish(), '', 'a table without a primary key gets a unique index');
 is($c->same_everywhere('SELECT * FROM bag', 'which identified no row while it was pending'), '2|2', 'so the row is deleted');
 
-# ---- other DDL ----
+# ---- other DDL, with local locks ----
 start_held('CREATE UNIQUE INDEX CONCURRENTLY ua ON t (a)');
-is($n3->try('ALTER TABLE t ALTER a TYPE bigint USING a / 2')->{err}, '', 'other DDL takes no notice of a pending index');
+is($n3->try('ALTER TABLE t ALTER a TYPE bigint USING a / 2', @local)->{err}, '', 'other DDL takes no notice of a pending index');
 like(finish(), qr/23505/, 'the statement starts again');
 settled('', 'and leaves nothing');
 
 # ---- cluster-wide table locks ----
+$s->query('RESET paxos.row_locks');
 start_held('CREATE INDEX CONCURRENTLY ia ON t (a)');
 $writer->query('BEGIN; UPDATE t SET b = 0 WHERE id = 1');
 $old->query('ROLLBACK');
@@ -157,14 +159,14 @@ like($s->query('ALTER TABLE t VALIDATE CONSTRAINT f'), qr/23503/, 'and a foreign
 $s->query('DELETE FROM t WHERE id = 2003');
 $c->await_equal;
 my $locker = $n1->session;
-$locker->query('BEGIN; REINDEX INDEX p_pkey');    # planning the check needs that index
+$locker->query('SET paxos.row_locks = local; BEGIN; REINDEX INDEX p_pkey');    # planning the check needs that index
 $writer->query('BEGIN; UPDATE t SET b = 1 WHERE id = 1');
 $s->ask('ALTER TABLE t VALIDATE CONSTRAINT small, VALIDATE CONSTRAINT f');
 $n1->poll_sql("SELECT wait_event = 'relation' FROM pg_stat_activity WHERE pid = $s->{pid}");
 $_->sql('UPDATE t SET b = b + 1 WHERE id = 2') for @n;
 pass('the table is written during the validation');
 my $elsewhere = $n2->session;
-$elsewhere->query('BEGIN; REINDEX INDEX p_pkey');
+$elsewhere->query('SET paxos.row_locks = local; BEGIN; REINDEX INDEX p_pkey');
 $locker->query('ROLLBACK');
 is($s->answer . $writer->query('COMMIT'), '', 'it succeeds, and so does an open transaction');
 is($c->same_everywhere("SELECT count(*) FROM pg_constraint WHERE conrelid = 't'::regclass AND NOT convalidated", 'valid'), 0, 'on all nodes');

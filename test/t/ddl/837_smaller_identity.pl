@@ -73,7 +73,7 @@ $n1->sql('ALTER TABLE wider ALTER id TYPE int');
 is(join(',', map { $_->sql_after_barrier('INSERT INTO wider DEFAULT VALUES RETURNING id') } $c->nodes),
 	'32767,32768,32769', 'with a larger type, it goes on beyond its former end');
 
-$n1->fails("CREATE TABLE tiny (id bigint GENERATED ALWAYS AS IDENTITY (MINVALUE $lowest MAXVALUE -9223372036854775806)) USING paxos", '0A000', qr/sequence options of column/, 'three numbers are too few, even at the lower end of bigint');
+$n1->fails("SET paxos.sequences = interleaved; CREATE TABLE tiny (id bigint GENERATED ALWAYS AS IDENTITY (MINVALUE $lowest MAXVALUE -9223372036854775806)) USING paxos", '0A000', qr/sequence options of column/, 'three numbers are too few, even at the lower end of bigint');
 
 PaxosSchema::same_after_snapshot($c);
 done_testing;

@@ -115,7 +115,7 @@ $away->start;
 PaxosCluster::poll('it lags', sub { $away->sql("SELECT chosen < $slot FROM paxos.status") eq 't' });
 PaxosCluster::poll('both have noticed', sub {
 	2 == grep { $_->sql("SELECT count(*) FROM paxos.alarms WHERE alarm = 'corrupt value' AND slot = $slot") } grep { $_ != $away } $c->nodes });
-is($away->sql("SELECT count(*) FROM t WHERE id = $n"), 0, 'a value that is damaged everywhere is applied nowhere');
+is($away->sql("SET paxos.read_consistency = local; SELECT count(*) FROM t WHERE id = $n"), 0, 'a value that is damaged everywhere is applied nowhere');
 $leader->sql("SET allow_system_table_mods = on; UPDATE paxos.log_entry SET value = '$value' WHERE slot = $slot");
 $c->same_everywhere("SELECT * FROM t ORDER BY id", 'until one has it again');
 for my $node ($c->nodes)

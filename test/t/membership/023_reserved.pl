@@ -138,10 +138,11 @@ for my $user ('node', 'mate', 'postgres')
 my $connected = "SELECT count(*) FROM paxos.members WHERE connected";
 sub all_connected
 {
-	my ($name) = @_;
+	my ($name, @users) = @_;
+	@users = ('postgres', 'alice') if !@users;
 	my $ok = eval {
 		PaxosCluster::poll('all nodes see all', sub {
-			for my $user ('postgres', 'alice')
+			for my $user (@users)
 			{
 				my $r = Client::connect($n1, $user);
 				push @held, $r if ref $r eq 'Client';
@@ -194,7 +195,7 @@ $n1->sql("ALTER DATABASE postgres CONNECTION LIMIT 28");
 $e = take_all('alice');
 is($e->{C}, '53300', 'clients meet the limit of the database');
 $n1->sql($end_nodes);
-all_connected('clients take what the limit allows');
+all_connected('clients take what the limit allows', 'alice');    # no limit holds for superusers
 writes('clients take what the limit allows');
 is($n1->sql($alarm), '', 'no node was kept out');
 close $_->{s} for splice @held;

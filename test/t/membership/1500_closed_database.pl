@@ -40,6 +40,14 @@ sub is_open
 	return is(standing($n), 'it it it', "open $name");
 }
 
+# A client that asks for a server that can write still passes over it.
+sub is_open_for_local_tables
+{
+	my ($n, $name) = @_;
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+	return is(standing($n), 'it next it', "open $name");
+}
+
 sub await_closed { my ($n) = @_; return $n->poll_sql('SHOW paxos.closed', 'on') }
 sub await_data { my ($n) = @_; return $n->poll_sql('SELECT voter AND can_write FROM paxos.status, paxos_health()') }
 sub add { my ($n) = @_; return $n1->sql("SELECT paxos_add_member('" . $n->member_conninfo . "', 'new')") }
@@ -58,7 +66,7 @@ sub give_way { my ($n) = @_; $n->sql('DROP TABLE orders'); return await_data($n)
 # ---- only some tables are replicated ----
 obstruct($n3);
 add($n3);
-is_open($n3, 'while it joins a cluster with some tables');
+is_open_for_local_tables($n3, 'while it joins a cluster with some tables');
 give_way($n3);
 remove($n3);
 $n3->sql('SELECT paxos_leave_cluster()');
@@ -173,7 +181,7 @@ $n3->poll_sql('SHOW work_mem', '6000kB');
 is($n3->sql('SHOW paxos.closed'), 'on', 'the settings of the cluster leave its mark alone');
 $n1->sql('SELECT paxos_unreplicate_database()');
 $n3->poll_sql('SHOW paxos.closed', 'off');
-is_open($n3, 'on a witness for some tables');
+is_open_for_local_tables($n3, 'on a witness for some tables');
 $n1->sql('SELECT paxos_replicate_new_objects()');
 await_closed($n3);
 $n3->conf('paxos.witness = off');
