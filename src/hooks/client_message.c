@@ -207,6 +207,9 @@ put_ready_for_query(const char *s, size_t n)
 static int
 put_message(char type, const char *s, size_t n)
 {
+	/* A FATAL error can come between ReadyForQuery and its flush (snapshot/serve.c).  It must not await a request. */
+	if (type == 'E')
+		says_ready = false;
 	return type == 'Z' ? put_ready_for_query(s, n) : to_client->putmessage(type, s, n);
 }
 
