@@ -1,6 +1,6 @@
 # DDL through the log on a table that is being read all the time: statements of a
 # moment are let finish, and none of them keeps the learner out.  (How long a moment is depends on
-# how busy the machine is.)
+# how busy the machine is.)  Sessions are in the learner's way only with paxos.row_locks = local.
 #
 # Fails without each of these:
 #	a session in the way that waits for its client has its time, however long paxos.yield_timeout is
@@ -10,7 +10,7 @@ use PaxosCluster;
 use PaxosWire;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 1, conf => "paxos.yield_timeout = '60s'\n");
+my $c = PaxosCluster->new(nodes => 1, conf => "paxos.yield_timeout = '60s'\npaxos.row_locks = local\n");
 my ($n) = $c->nodes;
 $n->sql("CREATE TABLE over ()");
 $n->sql("CREATE TABLE busy (id int PRIMARY KEY, v int) USING paxos");

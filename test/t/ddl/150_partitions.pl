@@ -85,6 +85,7 @@ $n2->fails("ALTER TABLE m DETACH PARTITION m4 CONCURRENTLY", '55000', qr/when a 
 $n2->sql("DROP TABLE here, alone");
 
 # ---- rows --------------------------------------------------------------------------------------
+$n1->sql("ALTER SEQUENCE m_id_seq RESTART 1000");    # above the explicit numbers that follow
 $n1->sql("INSERT INTO m (region) SELECT g % 6 FROM generate_series(1, 24) g");
 $n2->sql("COPY m (id, region, what) FROM stdin;\n2000000\t7\thigh\n50\t3\tcopied\n\\.\n");
 $n3->sql("INSERT INTO m VALUES (2000000, 7, 'again') ON CONFLICT (id, region) DO UPDATE SET what = 'met'");

@@ -43,7 +43,7 @@ $away->start;
 # It is held in the middle, and one of three goes: the one that loads is a voter.
 my $learner = $away->hold_learner_when("SELECT state = 'copying' AND bytes > 3000000 FROM paxos.snapshot_progress");
 is($away->sql('SELECT source FROM paxos.snapshot_progress'), $other->id, 'the follower gives it');
-is($away->sql("SELECT count(*) FROM big"), 0, 'its old state can be read meanwhile');
+is($away->sql("SET paxos.read_consistency = local; SELECT count(*) FROM big"), 0, 'its old state can be read meanwhile');
 $other->kill9;
 my $then = PaxosCluster::now();
 $c->await_acknowledged($h, 100, $then);

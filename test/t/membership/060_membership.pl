@@ -76,7 +76,8 @@ $n1->sql("SELECT paxos_remove_member('IV')");
 $n4->poll_sql("SELECT state = 'removed' FROM paxos.status");
 $n4->fails("SELECT paxos_kv_put('k', '1')", '55000', qr/removed/, 'a removed node refuses writes');
 $n4->fails("SELECT paxos_barrier()", '55000', qr/removed/, 'and linearizable reads');
-is($n4->sql("SELECT balance FROM account WHERE id = 1"), 101, 'its tables can be read');
+$n4->fails("SELECT balance FROM account WHERE id = 1", '55000', qr/removed/, 'which are the default');
+is($n4->sql("SET paxos.read_consistency = local; SELECT balance FROM account WHERE id = 1"), 101, 'its tables can be read locally');
 is($n1->sql("SELECT count(*) FROM paxos.members"), 3, 'three members');
 is($n1->sql("SELECT applied FROM paxos_kv_put('k', '1')"), 't', 'that go on');
 my $cluster = $n1->sql("SELECT cluster_id FROM paxos.status");
@@ -158,17 +159,18 @@ is($named, scalar(grep { $_->{ok} } @r), 'and what was told is so');
 
 # ---- sessions that wait on a node while it is removed ---------------------------------------
 # The learner stands still: what was chosen before is told when the node is none any more.  The
-# proposer stands still: what it has not taken is never sent, and no read is answered.
+# proposer stands still: what it has not taken is never sent, and no read is answered.  With local locks, the
+# write gets as far as the queue.
 for my $worker ('learner', 'proposer')
 {
 	$n2->sql("SELECT paxos_transfer_leadership('" . id_of($n2) . "')");
 	$c->await_equal;
 	my $pid = $n3->worker_pid($worker);
 	PaxosCluster::stand_still($pid);
-	my $put = $n3->start_sql("SELECT applied FROM paxos_kv_put('while_$worker', '1')", name => 'waits');
+	my $put = $n3->start_sql("SET paxos.row_locks = local; SELECT applied FROM paxos_kv_put('while_$worker', '1')", name => 'waits');
 	$n2->poll_sql("SELECT count(*) = 1 FROM paxos.kv WHERE key = 'while_learner'");
 	my $asked = $n3->sql("SELECT read_indexes FROM paxos.stats");
-	my $read = $n3->start_sql("SET paxos.read_consistency = linearizable; SELECT count(*) FROM account", name => 'waits');
+	my $read = $n3->start_sql("SELECT count(*) FROM account", name => 'waits');
 	$n3->poll_sql("SELECT count(*) = 2 FROM pg_stat_activity WHERE wait_event_type = 'Extension' AND application_name = 'waits'");
 	$n3->poll_sql("SELECT read_indexes > $asked FROM paxos.stats") if $worker eq 'learner';
 	$n2->sql("SELECT paxos_remove_member('" . id_of($n3) . "')");

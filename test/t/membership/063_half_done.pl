@@ -191,7 +191,7 @@ $n4->kill9;
 $n4->finish_sql($h);
 $n4->start;
 $n4->poll_sql("SELECT state = 'fenced' FROM paxos.status");
-is($n4->sql("SELECT count(*), (SELECT count(*) FROM paxos.configuration) > 0 FROM t"), '20|t', 'killed while it leaves: it has all it had');
+is($n4->sql("SET paxos.read_consistency = local; SELECT count(*), (SELECT count(*) FROM paxos.configuration) > 0 FROM t"), '20|t', 'killed while it leaves: it has all it had');
 
 # It has left, and asks to be taken in again; nobody can.
 my @stopped = map { $_->worker_pid('proposer') } $n1, $n2, $n3, $n5;

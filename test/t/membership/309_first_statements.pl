@@ -58,7 +58,7 @@ hold_start($node);
 $other->sql("SELECT paxos_kv_put('late', '1'); CREATE TABLE late (id int PRIMARY KEY) USING paxos");
 
 is($node->sql('SELECT state, protocol_version IS NULL FROM paxos.status'), 'starting|t', 'the status does not wait, and names no version');
-is($node->sql("SELECT setval('own', 5); CREATE EXTENSION citext; SELECT count(*) FROM parent"), "5\n1", 'nor does what is of this node alone');
+is($node->sql("SELECT setval('own', 5); CREATE EXTENSION citext; SET paxos.read_consistency = local; SELECT count(*) FROM parent"), "5\n1", 'nor does what is of this node alone');
 is($node->sql("SET paxos.ddl = 'all'; CREATE EXTENSION hstore", database => 'template1'), '', 'nor another database');
 $node->fails("SET paxos.statement_timeout = '50ms'; $_->[1]", '55000', qr/workers have not started yet/, "$_->[0]: refused when the workers do not come")
   for @statements;
