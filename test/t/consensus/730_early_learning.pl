@@ -93,12 +93,15 @@ my $holder = $third->session;
 takes($origin, sub { $holder->query($read); $write }, 3, 'a write on a follower beside that holder');
 set($third, 'paxos.lease_reads', 'off');
 
-# The check on the other members takes one round trip, and the log another.  The check can wait half a round
-# trip more for a member that has not learned of the previous table.
+# The check on the other members takes one round trip, the log another, and their confirmation a third.  Check and
+# confirmation can each wait half a round trip more for a member that has not learned of a table.
+# Cluster-wide locks and linearizable reads would add to that.
 my $tables = 0;
-my $create = sub { 'CREATE TABLE t' . ++$tables . ' (k int PRIMARY KEY) USING paxos' };
-takes($leader, $create, 5, 'CREATE TABLE on the leader');
-takes($origin, $create, 5, 'CREATE TABLE on a follower');
+my $create = sub {
+	'SET paxos.row_locks = local; SET paxos.read_consistency = local; CREATE TABLE t' . ++$tables . ' (k int PRIMARY KEY) USING paxos';
+};
+takes($leader, $create, 8, 'CREATE TABLE on the leader');
+takes($origin, $create, 8, 'CREATE TABLE on a follower');
 
 set($leader, 'paxos.early_learning', 'off');
 my $writer = $origin->session;
@@ -141,7 +144,7 @@ $c->node(1)->sql("CREATE TABLE t (k int PRIMARY KEY, v int) USING paxos; INSERT 
 $c->node(2)->sql_after_barrier('SELECT 1');
 regions($c, map { [$_] } $c->nodes);
 takes($c->node($_), $write, 2, "with a witness, a write on node $_") for 1, 2;
-takes($c->node(1), $create, 5, 'with a witness, CREATE TABLE');
+takes($c->node(1), $create, 8, 'with a witness, CREATE TABLE');
 $c->stop_all;
 
 # ---- five voters in three regions ------------------------------------------------------------------------

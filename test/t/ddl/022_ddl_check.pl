@@ -99,6 +99,11 @@ $n1->fails($question =~ s/\{new\}/{}/r, '2202E', qr/one-dimensional/, 'a questio
 # timeout for it to confirm.
 for my $n ($c->nodes) { $n->conf("paxos.election_timeout = '2s'"); $n->reload; }
 $_->poll_sql('SHOW paxos.election_timeout', '2s') for $c->nodes;
+
+# Another session would wait for the DDL that its node lacks.
+my ($look2, $look3) = map { $_->session } $n2, $n3;
+$_->query('SET paxos.read_consistency = local') for $look2, $look3;
+my $waits = "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'paxos_ext check' AND wait_event_type = 'Extension'";
 $c->await_equal;
 for my $case ([ "CREATE SCHEMA young", "CREATE TABLE young.t (id int PRIMARY KEY) USING paxos" ],
 	[ "CREATE TABLE young.u (id int PRIMARY KEY) USING paxos", "CREATE VIEW young.v AS SELECT * FROM young.u" ])
@@ -108,7 +113,7 @@ for my $case ([ "CREATE SCHEMA young", "CREATE TABLE young.t (id int PRIMARY KEY
 	PaxosCluster::stand_still($learner);
 	$n1->sql("SET paxos.ddl = 'all'; $first");
 	my $h = $n1->start_sql($second);
-	$n3->poll_sql("SELECT count(*) = 1 FROM pg_stat_activity WHERE application_name = 'paxos_ext check' AND wait_event_type = 'Extension'");
+	PaxosCluster::poll('the member is asked', sub { $look3->query($waits) == 1 });
 	kill 'CONT', $learner;
 	is($n1->finish_sql($h)->{err}, '', "$first, on its way to a member: $second");
 	$c->await_equal;
@@ -131,11 +136,11 @@ my @learners = map { $_->worker_pid('learner') } $n2, $n3;
 PaxosCluster::stand_still(@learners);
 $n1->sql("SET paxos.ddl = 'all'; CREATE SCHEMA once");
 my $asking = $n1->start_sql('CREATE TABLE once.t (id int PRIMARY KEY) USING paxos');
-my $waits = "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'paxos_ext check' AND wait_event_type = 'Extension'";
-PaxosCluster::poll('both are asked', sub { ($n2->sql($waits) && $n3->sql($waits)) || !$n1->running_sql($asking) });
+PaxosCluster::poll('both are asked', sub { ($look2->query($waits) && $look3->query($waits)) || !$n1->running_sql($asking) });
 ok($n1->running_sql($asking), 'both are asked before one of them has answered');
 kill 'CONT', @learners;
 is($n1->finish_sql($asking)->{err}, '', 'and the table is made');
+$_->close for $look2, $look3;
 $c->await_equal;
 $n1->conf("paxos.connect_timeout = '5s'");
 $n1->reload;
