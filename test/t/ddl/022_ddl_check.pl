@@ -97,8 +97,14 @@ $n1->fails($question =~ s/\{new\}/{}/r, '2202E', qr/one-dimensional/, 'a questio
 # ---- behind -------------------------------------------------------------------------------
 # A member that has not heard of what has just been made is waited for, and else not asked.  DDL waits an election
 # timeout for it to confirm.
-for my $n ($c->nodes) { $n->conf("paxos.election_timeout = '2s'"); $n->reload; }
-$_->poll_sql('SHOW paxos.election_timeout', '2s') for $c->nodes;
+sub election_timeout
+{
+	my ($time) = @_;
+	for my $n ($c->alive) { $n->conf("paxos.election_timeout = '$time'"); $n->reload; }
+	$_->poll_sql('SHOW paxos.election_timeout', $time) for $c->alive;
+	return;
+}
+election_timeout('2s');
 
 # Another session would wait for the DDL that its node lacks.
 my ($look2, $look3) = map { $_->session } $n2, $n3;
@@ -163,16 +169,18 @@ pass('a node that takes no further connection is not asked');
 $n3->sql("ALTER ROLE node CONNECTION LIMIT -1; CREATE SCHEMA crowd");
 $c->same_everywhere("SELECT count(*) FROM crowd.t", 'and follows when it has what it lacked');
 
-# Silent: the machine answers, no process does.
+# Silent: the machine answers, no process does.  It is waited for only until it is unfit.
+election_timeout('20s');
 my ($silent) = grep { $_ != $n1 && $_ != $c->leader } $c->nodes;
 $silent->sigstop;
-$n1->sql("CREATE TABLE while_silent (id int PRIMARY KEY) USING paxos");
-pass('with a silent node DDL goes on');
 my $s = $n1->session;
 $s->ask("CREATE TABLE interrupted (id int PRIMARY KEY) USING paxos");
 $n1->poll_sql("SELECT count(*) FROM pg_stat_activity WHERE pid = $s->{pid} AND wait_event IN ('PaxosNodeConnect', 'Extension')", 1);
 $n1->sql("SELECT pg_cancel_backend($s->{pid})");
 like($s->answer, qr/57014/, 'the wait for it can be cancelled');
+election_timeout('2s');
+$n1->sql("CREATE TABLE while_silent (id int PRIMARY KEY) USING paxos");
+pass('with a silent node DDL goes on');
 $silent->sigcont;
 is($c->same_everywhere("SELECT count(*) FROM pg_class WHERE relname = 'interrupted'", 'the same everywhere'), 0, 'and nothing was sent');
 
