@@ -122,23 +122,6 @@ paxos_execute_error_is_result(const ErrorData *edata)
 	}
 }
 
-static void
-result_of_error(const ErrorData *edata, int64 table_id, PaxosCommandResult *result)
-{
-	memset(result, 0, sizeof(*result));
-	result->failed = true;
-	result->table_id = table_id;
-	result->sqlstate = edata->sqlerrcode;
-	result->message = edata->message;
-	result->detail = edata->detail;
-	result->hint = edata->hint;
-	result->schema_name = edata->schema_name;
-	result->table_name = edata->table_name;
-	result->column_name = edata->column_name;
-	result->datatype_name = edata->datatype_name;
-	result->constraint_name = edata->constraint_name;
-}
-
 /*
  * Its lock keeps every writer of its tables away.  'all': and it moves the key that all definitions
  * have in common.
@@ -258,7 +241,7 @@ execute_in_subtransaction(const PaxosCommandCall *call, PaxosCommandResult *resu
 			ReThrowError(edata);
 		if (paxos_command_handlers[command->kind].check_failure != NULL)
 			paxos_command_handlers[command->kind].check_failure(call);
-		result_of_error(edata,
+		paxos_result_of_error(edata,
 						command->kind == PAXOS_COMMAND_KEYED  ? command->u.keyed.table_id
 						: command->kind == PAXOS_COMMAND_LIST ? command->u.list.ops[0].table_id
 															  : 0,
@@ -359,6 +342,8 @@ paxos_execute_command(px_bytes bytes, px_slot slot, uint32 index, px_node origin
 										  .message = pstrdup("the origin may have missed DDL")};
 			held = true;
 		}
+		else if (command.failure != NULL)
+			result = *command.failure;
 		else if (paxos_is_failed_command(slot, index))
 			paxos_execute_failed(&command, slot, index, origin, &result);
 		else if (paxos_held_meets(working, &command))
@@ -387,6 +372,7 @@ paxos_execute_command(px_bytes bytes, px_slot slot, uint32 index, px_node origin
 			!(result.failed && result.sqlstate == ERRCODE_T_R_SERIALIZATION_FAILURE))
 		{
 			CommandCounterIncrement();
+			result.call = command.call;
 			paxos_request_remember(&command, slot, index, working->log_time_us, &result,
 								   &working->requests);
 			*remembered = true;

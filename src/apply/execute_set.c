@@ -30,6 +30,7 @@
 #include "replicated/history.h"
 #include "replicated/parts.h"
 #include "replicated/pins.h"
+#include "replicated/request.h"
 #include "replicated/set_feature.h"
 #include "replicated/set_index.h"
 #include "replicated/window.h"
@@ -255,6 +256,14 @@ paxos_certify_set(const PaxosWriteSet *set, int version, px_slot slot, px_node o
 
 	if (verdict == PX_CERTIFIED && paxos_held_loses(working, origin, set))
 		verdict = PX_LOST;
+	for (int i = 0; i < set->n_requests && verdict == PX_CERTIFIED; i++)
+	{
+		if (paxos_request_read(&set->requests[i].id, result))
+		{
+			verdict = PX_LOST;
+			overtaken = true;
+		}
+	}
 	if (verdict == PX_CERTIFIED && !complete)
 		verdict = PX_LOST;
 	else if (verdict == PX_CERTIFIED && set->n_parts > 0 && !tables_are_untouched(set, slot) &&
@@ -306,6 +315,7 @@ paxos_execute_certified_set(PaxosWriteSet *set, px_slot slot, px_node origin)
 	}
 	PAXOS_EACH_FEATURE (f, at_slot)
 		f->at_slot(working, origin, set, slot, false);
+	paxos_request_remember_set(set, slot, working->log_time_us, &working->requests);
 	paxos_window_note(working, slot, changed, n);
 	PAXOS_EACH_FEATURE (f, apply)
 		outcome->notifies |= f->apply(working, origin, set);

@@ -5,7 +5,8 @@
  * Layout (numbers and str: command/bytes.c).  Formats before 4 are only read.
  *
  *	command:	u8 version | u8 kind | u8 flags (HEADER_...)
- *				| [16 bytes request id | u64 retention_us] | since format 4 [i64 lease] | since 6 [u64 as of] | body
+ *				| [16 bytes request id | u64 retention_us] | since format 4 [i64 lease] | since 6 [u64 as of]
+ *				| [u64 after] | since 7 [u64 call | u8 has failed | [result]] | body
  *	column:		i16 attnum | u8 op (in keys and rows 0, since format 3 also an expression's, since 5 a kept value's)
  *				| str, or since format 3 what TEXT_... below stand for
  *	keyed:		i64 table id | u8 verb, + 0x80 for images as records
@@ -25,6 +26,8 @@
  *				| since format 3: [u32 first part with its rows | u32 first with steps | u32 last
  *				| u32 first with notifications | u32 last]
  *				| u16 count * step | u32 count * (str channel | str payload)
+ *				| since format 7: u32 count * (16 bytes request id | u64 retention_us | result)
+ *	result:		u32 length | bytes (command/result.c)
  *	prepare:	str gid | str owner | i64 its id | i64 time | u32 count * i64 table id | set
  *	finish:		str gid | u64 slot of the prepare | u8 commits | u8 has DDL
  *	step:		u8 0 | tables | rows, or u8 1 | ddl, or u8 2 | tables | u32 first part | u32 last
@@ -56,11 +59,13 @@
 #include "command/command.h"
 #include "command/compress.h"
 #include "command/kept_value.h"
+#include "command/result.h"
 
 #define HEADER_REQUEST_ID 0x01
 #define HEADER_LEASE 0x02
 #define HEADER_FRAGMENT 0x04
 #define HEADER_AS_OF 0x08
+#define HEADER_CALL 0x10
 #define HEADER_AFTER 0x40
 
 #define KEYED_AS_RECORD 0x80
@@ -442,7 +447,17 @@ put_step(StringInfo buf, const PaxosSetStep *step)
 }
 
 static void
-put_set(StringInfo buf, const PaxosWriteSet *op)
+put_result(StringInfo buf, const PaxosCommandResult *result)
+{
+	Size len;
+	char *bytes = paxos_result_encode(result, &len);
+
+	paxos_put_uint(buf, len, 4);
+	appendBinaryStringInfo(buf, bytes, (int) len);
+}
+
+static void
+put_set(StringInfo buf, const PaxosWriteSet *op, int version)
 {
 	paxos_put_uint(buf, op->base, 8);
 	paxos_put_uint(buf, op->snapshot, 8);
@@ -468,6 +483,15 @@ put_set(StringInfo buf, const PaxosWriteSet *op)
 	{
 		paxos_put_string(buf, op->notifications[i].channel);
 		paxos_put_string(buf, op->notifications[i].payload);
+	}
+	if (version < PAXOS_VERSION_1_5)
+		return;
+	paxos_put_uint(buf, op->n_requests, 4);
+	for (int i = 0; i < op->n_requests; i++)
+	{
+		appendBinaryStringInfo(buf, (const char *) op->requests[i].id.data, UUID_LEN);
+		paxos_put_uint(buf, op->requests[i].retention_us, 8);
+		put_result(buf, op->requests[i].result);
 	}
 }
 
@@ -510,14 +534,14 @@ put_missed(StringInfo buf, const PaxosMissedOp *op)
 }
 
 static pg_noinline void
-put_prepare(StringInfo buf, const PaxosPrepareOp *op)
+put_prepare(StringInfo buf, const PaxosPrepareOp *op, int version)
 {
 	paxos_put_string(buf, op->as->gid);
 	paxos_put_string(buf, op->as->owner);
 	paxos_put_uint(buf, (uint64) op->as->owner_id, 8);
 	paxos_put_uint(buf, (uint64) op->as->time, 8);
 	put_keys(buf, op->as->n_tables, (const uint64 *) op->as->tables);
-	put_set(buf, &op->set);
+	put_set(buf, &op->set, version);
 }
 
 static pg_noinline void
@@ -563,6 +587,7 @@ paxos_command_encode(const PaxosCommand *command, Size *len)
 	int version = paxos_version_in_use();
 	bool has_lease = command->lease != 0;
 	bool has_as_of = command->as_of != 0;
+	bool has_call = command->call != 0 && version >= PAXOS_VERSION_1_5;
 	bool is_fragment = command->kind == PAXOS_COMMAND_PART && command->u.part.fragment != NULL;
 	uint64 after = stamp_for(command);
 
@@ -572,7 +597,7 @@ paxos_command_encode(const PaxosCommand *command, Size *len)
 	paxos_put_uint(&buf,
 				   (command->has_request_id ? HEADER_REQUEST_ID : 0) |
 					   (has_lease ? HEADER_LEASE : 0) | (is_fragment ? HEADER_FRAGMENT : 0) |
-					   (has_as_of ? HEADER_AS_OF : 0) | (after != 0 ? HEADER_AFTER : 0),
+					   (has_as_of ? HEADER_AS_OF : 0) | (after != 0 ? HEADER_AFTER : 0) | (has_call ? HEADER_CALL : 0),
 				   1);
 	if (command->has_request_id)
 	{
@@ -585,6 +610,13 @@ paxos_command_encode(const PaxosCommand *command, Size *len)
 		paxos_put_uint(&buf, command->as_of, 8);
 	if (after != 0)
 		paxos_put_uint(&buf, after, 8);
+	if (has_call)
+	{
+		paxos_put_uint(&buf, command->call, 8);
+		paxos_put_uint(&buf, command->failure != NULL, 1);
+		if (command->failure != NULL)
+			put_result(&buf, command->failure);
+	}
 
 	switch (command->kind)
 	{
@@ -615,10 +647,10 @@ paxos_command_encode(const PaxosCommand *command, Size *len)
 			put_server(&buf, &command->u.server);
 			break;
 		case PAXOS_COMMAND_SET:
-			put_set(&buf, &command->u.set);
+			put_set(&buf, &command->u.set, version);
 			break;
 		case PAXOS_COMMAND_PREPARE:
-			put_prepare(&buf, &command->u.prepare);
+			put_prepare(&buf, &command->u.prepare, version);
 			break;
 		case PAXOS_COMMAND_FINISH:
 			put_finish(&buf, &command->u.finish);
@@ -634,7 +666,7 @@ paxos_command_encode(const PaxosCommand *command, Size *len)
 									   (int) command->u.part.fragment_len);
 			}
 			else
-				put_set(&buf, &command->u.part.body);
+				put_set(&buf, &command->u.part.body, version);
 			break;
 	}
 	*len = buf.len;
@@ -1068,6 +1100,44 @@ get_notifications(PaxosReader *r, PaxosWriteSet *op)
 	}
 }
 
+static PaxosCommandResult *
+get_result(PaxosReader *r)
+{
+	PaxosCommandResult *result = palloc0(sizeof(PaxosCommandResult));
+	int len = paxos_get_count(r, 4, 1);
+
+	r->bad = r->bad || !paxos_result_decode((const char *) r->at, len, result);
+	r->at += len;
+	r->left -= len;
+	return result;
+}
+
+static void
+get_requests(PaxosReader *r, PaxosWriteSet *op)
+{
+	op->n_requests = paxos_get_count(r, 4, UUID_LEN + 8 + 4);
+	op->requests = palloc0(sizeof(PaxosSetRequest) * Max(op->n_requests, 1));
+	for (int i = 0; i < op->n_requests && !r->bad; i++)
+	{
+		for (int j = 0; j < UUID_LEN; j++)
+			op->requests[i].id.data[j] = (uint8) paxos_get_uint(r, 1);
+		op->requests[i].retention_us = paxos_get_uint(r, 8);
+		op->requests[i].result = get_result(r);
+	}
+}
+
+static void
+get_call(PaxosReader *r, PaxosCommand *command)
+{
+	uint64 has_failed;
+
+	command->call = paxos_get_uint(r, 8);
+	has_failed = paxos_get_uint(r, 1);
+	if (has_failed != 0)
+		command->failure = get_result(r);
+	r->bad |= command->call == 0 || has_failed > 1 || (has_failed && !command->failure->failed);
+}
+
 /* Parts from one to the other, or none. */
 static bool
 are_parts(uint32 first, uint32 last, uint32 n_parts)
@@ -1111,6 +1181,8 @@ get_set(PaxosReader *r, PaxosWriteSet *op, uint32 number)
 	for (int i = 0; i < op->n_steps && !r->bad; i++)
 		get_step(r, &op->steps[i], number > 0 ? number - 1 : op->n_parts);
 	get_notifications(r, op);
+	if (r->version >= PAXOS_VERSION_1_5)
+		get_requests(r, op);
 }
 
 /* From version 4 on, a set may consist of notifications, and from version 5 on of rows without a table. */
@@ -1120,7 +1192,7 @@ is_empty_set(const PaxosWriteSet *op, int version)
 	bool notifies = op->n_notifications > 0 || op->first_notifying > 0;
 	bool has_rows = version >= PAXOS_VERSION_1_3 && (op->n_rows > 0 || op->first_part > 0);
 
-	return op->n_tables == 0 && !has_rows && !PaxosSetDefines(op) &&
+	return op->n_tables == 0 && !has_rows && op->n_requests == 0 && !PaxosSetDefines(op) &&
 		   !(notifies && version >= PAXOS_VERSION_1_2);
 }
 
@@ -1223,6 +1295,8 @@ paxos_command_decode(const char *bytes, Size len, PaxosCommand *command)
 		known_flags |= HEADER_LEASE | (kind == PAXOS_COMMAND_PART ? HEADER_FRAGMENT : 0);
 	if (version >= PAXOS_VERSION_1_4)
 		known_flags |= HEADER_AS_OF | HEADER_AFTER;
+	if (version >= PAXOS_VERSION_1_5)
+		known_flags |= HEADER_CALL;
 	if (r.bad || (flags & ~known_flags) != 0)
 		return false;
 	if ((flags & HEADER_REQUEST_ID) != 0)
@@ -1253,6 +1327,8 @@ paxos_command_decode(const char *bytes, Size len, PaxosCommand *command)
 		if (command->after == 0)
 			return false;
 	}
+	if ((flags & HEADER_CALL) != 0)
+		get_call(&r, command);
 
 	switch (kind)
 	{

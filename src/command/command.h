@@ -475,6 +475,14 @@ typedef struct PaxosNotification
 #define PAXOS_MAX_CHANNEL 63
 #define PAXOS_MAX_PAYLOAD 7999
 
+/* From version 7 on.  What a call in the transaction has answered, to be remembered (writeset/requests.c). */
+typedef struct PaxosSetRequest
+{
+	pg_uuid_t id;
+	uint64 retention_us;
+	struct PaxosCommandResult *result;
+} PaxosSetRequest;
+
 struct PaxosSetStep;
 
 typedef struct PaxosWriteSet
@@ -499,6 +507,8 @@ typedef struct PaxosWriteSet
 	uint32 last_notifying;
 	int n_notifications;
 	PaxosNotification *notifications;
+	int n_requests;
+	PaxosSetRequest *requests;
 } PaxosWriteSet;
 
 /* Has the transaction changed definitions? */
@@ -568,6 +578,8 @@ typedef struct PaxosCommand
 	bool has_request_id;
 	pg_uuid_t request_id;
 	uint64 request_retention_us; /* in log time, from the origin's setting */
+	uint64 call; /* unless 0, from version 7 on: a digest of the call that has the request id */
+	struct PaxosCommandResult *failure; /* with that, or NULL: the result, instead of an execution */
 	int64 lease;                 /* unless 0: no effect if this row of paxos.session has ended */
 	px_slot as_of; /* unless 0, from version 6 on: no effect if the origin has missed DDL since */
 	uint64 after; /* when decoded, unless 0: a stamp of the root's log that must be applied first */

@@ -6,7 +6,7 @@
  * Layout (numbers and str: command/bytes.c):
  *
  *	result:		u8 version | u8 flags | u64 slot | i64 table id
- *				| str previous | str current
+ *				| [u64 call | u64 reader] | str previous | str current
  *				| [u32 count | count * ([i64 table id] | u8 flags | str previous
  *				   | str current)]
  *				| [u32 sqlstate | str message, detail, hint, schema, table,
@@ -30,7 +30,8 @@
 #define RESULT_REPLAYED 0x08
 #define RESULT_PARTS 0x10
 #define RESULT_TABLES 0x20 /* parts have a table each */
-#define RESULT_ALL_FLAGS 0x3f
+#define RESULT_CALL 0x40   /* only for commands from version 7 on */
+#define RESULT_ALL_FLAGS 0x7f
 
 /* the least a part of a result can take */
 #define PART_MIN_BYTES (1 + 4 + 4)
@@ -92,11 +93,16 @@ paxos_result_encode(const PaxosCommandResult *result, Size *len)
 				   (result->failed ? RESULT_FAILED : 0) | (result->applied ? RESULT_APPLIED : 0) |
 					   (result->existed ? RESULT_EXISTED : 0) |
 					   (result->replayed ? RESULT_REPLAYED : 0) |
-					   (result->n_parts > 0 ? RESULT_PARTS : 0) |
+					   (result->call != 0 ? RESULT_CALL : 0) | (result->n_parts > 0 ? RESULT_PARTS : 0) |
 					   (result->n_parts > 0 && result->parts[0].table_id != 0 ? RESULT_TABLES : 0),
 				   1);
 	paxos_put_uint(&buf, result->decided_at, 8);
 	paxos_put_uint(&buf, (uint64) result->table_id, 8);
+	if (result->call != 0)
+	{
+		paxos_put_uint(&buf, result->call, 8);
+		paxos_put_uint(&buf, result->reader, 8);
+	}
 	paxos_put_string(&buf, result->previous);
 	paxos_put_string(&buf, result->current);
 	if (result->n_parts > 0)
@@ -135,6 +141,12 @@ paxos_result_decode(const char *bytes, Size len, PaxosCommandResult *result)
 	result->replayed = (flags & RESULT_REPLAYED) != 0;
 	result->decided_at = paxos_get_uint(&r, 8);
 	result->table_id = (int64) paxos_get_uint(&r, 8);
+	if ((flags & RESULT_CALL) != 0)
+	{
+		result->call = paxos_get_uint(&r, 8);
+		result->reader = paxos_get_uint(&r, 8);
+		r.bad |= result->call == 0;
+	}
 	result->previous = paxos_get_string(&r);
 	result->current = paxos_get_string(&r);
 	if ((flags & RESULT_PARTS) != 0)
@@ -154,6 +166,23 @@ paxos_result_decode(const char *bytes, Size len, PaxosCommandResult *result)
 		result->constraint_name = paxos_get_string(&r);
 	}
 	return !r.bad && r.left == 0;
+}
+
+void
+paxos_result_of_error(const ErrorData *edata, int64 table_id, PaxosCommandResult *result)
+{
+	memset(result, 0, sizeof(*result));
+	result->failed = true;
+	result->table_id = table_id;
+	result->sqlstate = edata->sqlerrcode;
+	result->message = edata->message;
+	result->detail = edata->detail;
+	result->hint = edata->hint;
+	result->schema_name = edata->schema_name;
+	result->table_name = edata->table_name;
+	result->column_name = edata->column_name;
+	result->datatype_name = edata->datatype_name;
+	result->constraint_name = edata->constraint_name;
 }
 
 /*

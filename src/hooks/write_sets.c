@@ -24,11 +24,13 @@
 #include "notify/capture.h"
 #include "notify/commit_lock.h"
 #include "prefetch/learner.h"
+#include "replicated/request.h"
 #include "replicated/set_feature.h"
 #include "roles/order.h"
 #include "row_locks/transaction.h"
 #include "sequences/calls.h"
 #include "table_locks/table_lock.h"
+#include "writeset/requests.h"
 
 const PaxosSetFeature paxos_set_features[] = {
 	/* change feeds */
@@ -60,6 +62,11 @@ const PaxosSetFeature paxos_set_features[] = {
 
 	/* paxos.fence */
 	{.before_commit = paxos_fence_take, .put = paxos_fence_put, .check = paxos_fence_check},
+
+	/* request ids */
+	{.put = paxos_requests_put,
+	 .before_turn = paxos_request_before_turn,
+	 .check = paxos_requests_check},
 
 	/* DDL, its table locks, and the conversion of tables */
 	{.check = paxos_define_check,

@@ -34,7 +34,6 @@
 #include "utils/memutils.h"
 #include "utils/rel.h"
 #include "utils/resowner.h"
-#include "utils/rls.h"
 #include "utils/typcache.h"
 
 #include "base/compat.h"
@@ -48,6 +47,7 @@
 #include "tables/missing.h"
 #include "tables/table.h"
 #include "values/expression_write.h"
+#include "values/inner_types.h"
 #include "values/portable.h"
 #include "values/position.h"
 #include "values/value_check.h"
@@ -118,10 +118,10 @@ has_own_operator(const char *op, Oid type)
 }
 
 static void
-describe_column(PaxosApiColumn *c, Form_pg_attribute att, MemoryContext context)
+describe_column(PaxosApiColumn *c, Relation rel, Form_pg_attribute att, MemoryContext context)
 {
 	Oid base;
-	Oid element;
+	List *within;
 	Oid func;
 	bool is_varlena;
 
@@ -139,28 +139,19 @@ describe_column(PaxosApiColumn *c, Form_pg_attribute att, MemoryContext context)
 	c->identity = att->attidentity;
 
 	/* A domain can get a default without invalidating the table's entry. */
-	base = getBaseType(c->type);
+	base = c->base = getBaseType(c->type);
 	c->may_have_default = att->atthasdef || att->attidentity != '\0' || base != c->type ||
 						  get_typdefault(c->type) != NULL;
 
-	element = get_element_type(base);
-	if (base == JSONBOID || base == JSONOID)
-		c->shape = PAXOS_SHAPE_JSON;
-	else if (OidIsValid(element))
+	if (att->atthasdef && !c->generated)
 	{
-		int16 typlen;
-		bool typbyval;
-		char typalign;
-		Oid ioparam;
+		Node *expr = build_column_default(rel, c->attnum);
 
-		c->shape = PAXOS_SHAPE_ARRAY;
-		get_type_io_data(element, IOFunc_input, &typlen, &typbyval, &typalign, &c->delimiter,
-						 &ioparam, &func);
-		c->json_elements = element == JSONBOID || element == JSONOID;
+		c->default_has_effect = paxos_expr_has_effect(expr) && !paxos_has_position(expr);
 	}
-	else
-		c->shape = PAXOS_SHAPE_PLAIN;
 
+	within = paxos_types_within(base);
+	c->has_json = list_member_oid(within, JSONBOID) || list_member_oid(within, JSONOID);
 	getTypeInputInfo(c->type, &func, &c->ioparam);
 	fmgr_info_cxt(func, &c->input, context);
 	getTypeOutputInfo(c->type, &func, &is_varlena);
@@ -267,13 +258,8 @@ paxos_api_open(Oid relid, Relation *rel)
 		retire(e->table->context);
 	e->table = NULL;
 
-	if (r->rd_rel->relkind == RELKIND_PARTITIONED_TABLE && paxos_is_consensus_table(relid))
-		ereport(ERROR,
-				(errcode(ERRCODE_WRONG_OBJECT_TYPE),
-				 errmsg("\"%s\" is a partitioned table, whose rows are those of its partitions",
-						RelationGetRelationName(r)),
-				 errhint("Name the partition, or use INSERT, UPDATE or DELETE.")));
-	if (r->rd_rel->relkind != RELKIND_RELATION || !paxos_is_consensus_table(relid))
+	if ((r->rd_rel->relkind != RELKIND_RELATION && r->rd_rel->relkind != RELKIND_PARTITIONED_TABLE) ||
+		!paxos_is_consensus_table(relid))
 		ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
 						errmsg("\"%s\" is not a consensus table", RelationGetRelationName(r)),
 						errhint("Create it with CREATE TABLE ... USING paxos.")));
@@ -304,7 +290,7 @@ paxos_api_open(Oid relid, Relation *rel)
 		for (int i = 0; i < t->n_columns; i++)
 		{
 			watch_composites(t, TupleDescAttr(RelationGetDescr(r), i)->atttypid);
-			describe_column(&t->columns[i], TupleDescAttr(RelationGetDescr(r), i), t->context);
+			describe_column(&t->columns[i], r, TupleDescAttr(RelationGetDescr(r), i), t->context);
 		}
 		describe_key(t, r);
 		sequences = getOwnedSequences(relid);
@@ -340,7 +326,7 @@ paxos_api_without_domain(PaxosApiColumn *c)
 	PaxosApiColumn *base;
 	Oid input;
 
-	if (get_typtype(c->type) != TYPTYPE_DOMAIN)
+	if (c->base == c->type)
 		return c;
 	base = palloc_object(PaxosApiColumn);
 	*base = *c;
@@ -371,6 +357,44 @@ paxos_api_find(const PaxosApiList *list, const PaxosApiColumn *c)
 			return &list->at[i];
 	}
 	return NULL;
+}
+
+void
+paxos_api_add(PaxosApiList *list, PaxosApiColumn *c, uint8 op, char *text)
+{
+	int n = list->n++;
+
+	list->at = n == 0 ? palloc_object(PaxosColumn) : repalloc_array(list->at, PaxosColumn, n + 1);
+	list->column = n == 0 ? palloc_object(PaxosApiColumn *) : repalloc_array(list->column, PaxosApiColumn *, n + 1);
+	paxos_api_put_text(&list->at[n], c, text);
+	list->at[n].op = op;
+	list->column[n] = c;
+}
+
+/* No subtransaction is needed, because these input functions only look at the text. */
+bool
+paxos_api_try_input(Oid type, int32 typmod, const char *text, Datum *value)
+{
+	MemoryContext context = CurrentMemoryContext;
+	volatile bool good = true;
+	Oid input;
+	Oid param;
+
+	getTypeInputInfo(type, &input, &param);
+	PG_TRY();
+	{
+		*value = OidInputFunctionCall(input, pstrdup(text), param, typmod);
+	}
+	PG_CATCH();
+	{
+		if (ERRCODE_TO_CATEGORY(geterrcode()) != ERRCODE_DATA_EXCEPTION)
+			PG_RE_THROW();
+		MemoryContextSwitchTo(context);
+		FlushErrorState();
+		good = false;
+	}
+	PG_END_TRY();
+	return good;
 }
 
 void
@@ -510,12 +534,9 @@ evaluate_default(PaxosApiColumn *c, Relation rel, ExprContext *econtext, PaxosCo
 void
 paxos_api_put_default(PaxosColumn *out, PaxosApiTable *t, PaxosApiColumn *c)
 {
-	PaxosApiList one = {1, out, &c};
 	Relation rel;
 	ExprContext *econtext;
 
-	/* An identity column draws from its sequence without any privilege on that. */
-	paxos_api_need_columns(t, &one, ACL_UPDATE);
 	paxos_api_put_null(out, c);
 	out->op = 0;
 	if (!c->may_have_default)
@@ -533,13 +554,12 @@ paxos_api_put_default(PaxosColumn *out, PaxosApiTable *t, PaxosApiColumn *c)
  * A whole row from what the caller gave: defaults evaluated, here and once;
  * generated columns, and what is given at the slot, left to every node.
  */
-static PaxosApiList
-complete_row(PaxosApiTable *t, Relation rel, const PaxosApiList *given)
+PaxosApiList
+paxos_api_new_row(PaxosApiTable *t, Relation rel, const PaxosApiList *given)
 {
-	PaxosApiList out;
+	PaxosApiList out = {0};
 	ExprContext *econtext = NULL;
 
-	out.n = 0;
 	out.at = palloc_array(PaxosColumn, t->n_columns);
 	out.column = palloc_array(PaxosApiColumn *, t->n_columns);
 
@@ -614,24 +634,9 @@ paxos_api_need_sets(PaxosApiTable *t, const PaxosApiList *sets)
 	{
 		PaxosApiList one = {1, &sets->at[i], &sets->column[i]};
 
-		if (sets->at[i].op != PAXOS_SET_ASSIGN)
+		if (sets->at[i].op == PAXOS_SET_ADD || sets->at[i].op == PAXOS_SET_SUBTRACT)
 			paxos_api_need_columns(t, &one, ACL_SELECT);
 	}
-}
-
-/*
- * A policy that applies to the caller could hide the very row the command
- * decides about; the learner, applying as the owner, would not see it.
- */
-void
-paxos_api_refuse_row_security(PaxosApiTable *t)
-{
-	if (check_enable_rls(t->relid, InvalidOid, true) == RLS_ENABLED)
-		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("table \"%s\" has row-level security, which this function does not support",
-						t->name),
-				 errhint("Use SELECT, INSERT, UPDATE or DELETE.")));
 }
 
 /* ------------------------------------------------------------------
@@ -639,22 +644,18 @@ paxos_api_refuse_row_security(PaxosApiTable *t)
  * ------------------------------------------------------------------
  */
 
-PaxosApiList
-paxos_api_new_row(PaxosApiTable *t, Relation rel, PaxosApiList given)
+void
+paxos_api_need_row(PaxosApiTable *t, const PaxosApiList *given)
 {
-	for (int i = 0; i < given.n; i++)
-	{
-		given.at[i].op = 0;
-		paxos_api_refuse_unassignable(given.column[i], true);
-	}
-	paxos_api_need_columns(t, &given, ACL_INSERT);
-	return complete_row(t, rel, &given);
+	for (int i = 0; i < given->n; i++)
+		paxos_api_refuse_unassignable(given->column[i], true);
+	paxos_api_need_columns(t, given, ACL_INSERT);
 }
 
 PaxosApiList
 paxos_api_key_of_row(PaxosApiTable *t, const PaxosApiList *row)
 {
-	PaxosApiList key;
+	PaxosApiList key = {0};
 
 	key.n = t->n_key;
 	key.at = palloc_array(PaxosColumn, t->n_key);

@@ -16,30 +16,22 @@
 #include "base/compat.h"
 #include "command/command.h"
 
-/* How a JSON value becomes text that the type's input function takes. */
-typedef enum PaxosApiShape
-{
-	PAXOS_SHAPE_PLAIN, /* strings as they are, numbers and booleans as text */
-	PAXOS_SHAPE_JSON,  /* the value's own JSON text */
-	PAXOS_SHAPE_ARRAY  /* JSON arrays become array literals */
-} PaxosApiShape;
-
 typedef struct PaxosApiColumn
 {
 	char name[NAMEDATALEN];
 	int name_len;
 	AttrNumber attnum;
 	Oid type;
+	Oid base; /* the same without domains */
 	int32 typmod;
 	Oid collation;
 	bool dropped;
 	bool is_key;
 	bool generated;
 	bool may_have_default; /* of its own, or of its type */
+	bool default_has_effect;
 	char identity;
-	PaxosApiShape shape;
-	char delimiter; /* between the elements of an array */
-	bool json_elements;
+	bool has_json; /* it is json or jsonb, or has them within */
 	Oid ioparam;
 	FmgrInfo input;
 	FmgrInfo output;
@@ -72,7 +64,13 @@ typedef struct PaxosApiList
 	int n;
 	PaxosColumn *at;
 	PaxosApiColumn **column; /* of each */
+	Oid *operand; /* NULL, or for each: the type of a value that the column cannot hold, or InvalidOid */
 } PaxosApiList;
+
+/* What else a list can say.  Commands have other ways to say it (keyed/call.c). */
+#define PAXOS_SET_DEFAULT 0xff
+#define PAXOS_COND_JSON_EQ 0xfe /* compared as JSON, in which SQL's null is null */
+#define PAXOS_COND_JSON_NE 0xfd
 
 /* Replaces the calls in a default that the planner hook would replace (hooks/call_rewrite.c). */
 extern Node *(*paxos_api_replace_calls)(Node *expression);
@@ -88,11 +86,17 @@ extern PaxosApiColumn *paxos_api_column(PaxosApiTable *t, const char *name, int 
 extern void paxos_api_no_column(PaxosApiTable *t, const char *name, int len)
 	pg_attribute_noreturn();
 
-/* The column as += and -= see it: only their result has to satisfy the constraints of a domain. */
+/* The column as conditions, += and -= see it: only stored values have to satisfy the constraints of a domain. */
 extern PaxosApiColumn *paxos_api_without_domain(PaxosApiColumn *c);
 
 /* What a list says of a column; NULL: nothing. */
 extern PaxosColumn *paxos_api_find(const PaxosApiList *list, const PaxosApiColumn *c);
+
+/* Appends a column with this text.  The list may be all zeros. */
+extern void paxos_api_add(PaxosApiList *list, PaxosApiColumn *c, uint8 op, char *text);
+
+/* Reads a value of a built-in type.  Returns false if the text is none. */
+extern bool paxos_api_try_input(Oid type, int32 typmod, const char *text, Datum *value);
 
 /* A value; what it says besides, as a condition or as a set, is the caller's. */
 extern void paxos_api_put_null(PaxosColumn *out, PaxosApiColumn *c);
@@ -100,19 +104,21 @@ extern void paxos_api_put_text(PaxosColumn *out, PaxosApiColumn *c, char *text);
 extern void paxos_api_put_value(PaxosColumn *out, PaxosApiColumn *c, Datum value);
 
 /* The column's default: evaluated, or the expression of what is given at the slot, and then 'op' is
- * PAXOS_VALUE_EXPRESSION.  Raises 42501 unless the caller may update the column.
+ * PAXOS_VALUE_EXPRESSION.
  */
 extern void paxos_api_put_default(PaxosColumn *out, PaxosApiTable *t, PaxosApiColumn *c);
 
 /* 428C9 if the column cannot be given a value. */
 extern void paxos_api_refuse_unassignable(PaxosApiColumn *c, bool insert);
 
+/* Raises an error unless the caller may insert these columns. */
+extern void paxos_api_need_row(PaxosApiTable *t, const PaxosApiList *given);
+
 /*
- * A row to insert: what the caller gave, with its privileges, and all of it: defaults
- * evaluated, here and once; generated columns left to every node.  And its key: 23502 if a
- * column of that is null.
+ * All of a row to insert: defaults evaluated, here and once; generated columns left to every node.  And its
+ * key: 23502 if a column of that is null.
  */
-extern PaxosApiList paxos_api_new_row(PaxosApiTable *t, Relation rel, PaxosApiList given);
+extern PaxosApiList paxos_api_new_row(PaxosApiTable *t, Relation rel, const PaxosApiList *given);
 extern PaxosApiList paxos_api_key_of_row(PaxosApiTable *t, const PaxosApiList *row);
 extern void paxos_api_refuse_null_key(PaxosApiTable *t, PaxosApiColumn *c) pg_attribute_noreturn();
 
@@ -122,8 +128,5 @@ extern void paxos_api_need_table(PaxosApiTable *t, AclMode mode);
 
 /* To change columns so: += and -= read the column they change. */
 extern void paxos_api_need_sets(PaxosApiTable *t, const PaxosApiList *sets);
-
-/* 0A000 if policies apply to the caller. */
-extern void paxos_api_refuse_row_security(PaxosApiTable *t);
 
 #endif /* PAXOS_KEYED_COLUMNS_H */

@@ -10,6 +10,7 @@
  */
 #include "postgres.h"
 
+#include "access/transam.h"
 #include "catalog/pg_attribute.h"
 #include "catalog/pg_type.h"
 #include "fmgr.h"
@@ -19,10 +20,12 @@
 #include "utils/lsyscache.h"
 #include "utils/typcache.h"
 
+#include "base/catalog_scan.h"
 #include "command/command.h"
 #include "keyed/columns.h"
 #include "keyed/json.h"
 #include "keyed/sum.h"
+#include "values/value_text.h"
 
 /* ------------------------------------------------------------------
  * JSON values to text
@@ -54,27 +57,6 @@ json_text(JsonbValue *v)
 	return JsonbToCString(NULL, &jb->root, VARSIZE(jb));
 }
 
-/* The text of a scalar; false for a container. */
-static bool
-scalar_text(JsonbValue *v, char **text)
-{
-	switch (v->type)
-	{
-		case jbvString:
-			*text = pnstrdup(v->val.string.val, v->val.string.len);
-			return true;
-		case jbvNumeric:
-			*text =
-				DatumGetCString(DirectFunctionCall1(numeric_out, NumericGetDatum(v->val.numeric)));
-			return true;
-		case jbvBool:
-			*text = pstrdup(v->val.boolean ? "true" : "false");
-			return true;
-		default:
-			return false;
-	}
-}
-
 static void
 append_element(StringInfo out, const char *text)
 {
@@ -88,64 +70,144 @@ append_element(StringInfo out, const char *text)
 	appendStringInfoChar(out, '"');
 }
 
-/* A JSON array as an array literal; every element quoted, NULL bare. */
-static void
-append_array(StringInfo out, PaxosApiColumn *c, JsonbContainer *array)
+static char *input_text(Oid type, JsonbValue *v);
+
+static bool
+is_json(Oid type)
 {
-	JsonbIterator *it = JsonbIteratorInit(array);
-	JsonbIteratorToken token;
-	JsonbValue v;
-	bool first = true;
+	return type == JSONBOID || type == JSONOID;
+}
+
+/* Every element is quoted, and NULL is bare. */
+static void
+append_array(StringInfo out, Oid element, JsonbContainer *array)
+{
+	Oid base = getBaseType(element);
+	bool nests = !is_json(base) && !type_is_array(base);
+	int16 len;
+	bool byval;
+	char align;
+	char delimiter;
+	Oid unused;
 
 	check_stack_depth();
+	get_type_io_data(element, IOFunc_input, &len, &byval, &align, &delimiter, &unused, &unused);
 	appendStringInfoChar(out, '{');
-	token = JsonbIteratorNext(&it, &v, true);
-	Assert(token == WJB_BEGIN_ARRAY);
-	while ((token = JsonbIteratorNext(&it, &v, true)) == WJB_ELEM)
+	for (uint32 i = 0; i < JsonContainerSize(array); i++)
 	{
-		char *text;
+		JsonbValue *v = getIthJsonbValueFromContainer(array, i);
 
-		if (!first)
-			appendStringInfoChar(out, c->delimiter);
-		first = false;
-		if (v.type == jbvNull)
+		if (i > 0)
+			appendStringInfoChar(out, delimiter);
+		if (v->type == jbvNull)
 			appendStringInfoString(out, "NULL");
-		else if (c->json_elements)
-			append_element(out, json_text(&v));
-		else if (scalar_text(&v, &text))
-			append_element(out, text);
-		else if (JsonContainerIsArray(v.val.binary.data))
-			append_array(out, c, v.val.binary.data);
+		else if (nests && v->type == jbvBinary && JsonContainerIsArray(v->val.binary.data))
+			append_array(out, element, v->val.binary.data);
 		else
-			ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-							errmsg("a JSON object cannot be an element of type %s",
-								   format_type_be(c->type))));
+			append_element(out, input_text(base, v));
 	}
 	appendStringInfoChar(out, '}');
 }
 
-/* What the type's input function is to be given. */
-static char *
-input_text(PaxosApiColumn *c, JsonbValue *v)
+/* A field that the object lacks is null. */
+static void
+append_record(StringInfo out, Oid type, JsonbContainer *object)
 {
-	char *text;
+	TupleDesc desc = lookup_rowtype_tupdesc_copy(type, -1);
+	uint32 n_found = 0;
+	int n_fields = 0;
 
-	if (c->shape == PAXOS_SHAPE_JSON)
-		return json_text(v);
-	if (scalar_text(v, &text))
-		return text;
-	if (c->shape == PAXOS_SHAPE_ARRAY && JsonContainerIsArray(v->val.binary.data))
+	appendStringInfoChar(out, '(');
+	for (int i = 0; i < desc->natts; i++)
 	{
-		StringInfoData out;
+		Form_pg_attribute field = TupleDescAttr(desc, i);
+		const char *name = NameStr(field->attname);
+		JsonbValue *v;
 
-		initStringInfo(&out);
-		append_array(&out, c, v->val.binary.data);
-		return out.data;
+		if (field->attisdropped)
+			continue;
+		if (n_fields++ > 0)
+			appendStringInfoChar(out, ',');
+		v = getKeyJsonValueFromContainer(object, name, (int) strlen(name), NULL);
+		n_found += v != NULL;
+		if (v != NULL && v->type != jbvNull)
+			append_element(out, input_text(getBaseType(field->atttypid), v));
 	}
-	ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-					errmsg("a JSON %s cannot be a value of type %s",
-						   JsonContainerIsArray(v->val.binary.data) ? "array" : "object",
-						   format_type_be(c->type))));
+	appendStringInfoChar(out, ')');
+	if (n_found != JsonContainerSize(object))
+		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_COLUMN),
+						errmsg("a JSON object has a member that is not a field of type %s", format_type_be(type))));
+}
+
+static void
+append_hstore(StringInfo out, JsonbContainer *object)
+{
+	JsonbIterator *it = JsonbIteratorInit(object);
+	JsonbValue v;
+
+	(void) JsonbIteratorNext(&it, &v, true);
+	while (JsonbIteratorNext(&it, &v, true) == WJB_KEY)
+	{
+		appendStringInfoString(out, out->len > 0 ? "," : "");
+		append_element(out, input_text(TEXTOID, &v));
+		appendStringInfoString(out, "=>");
+		(void) JsonbIteratorNext(&it, &v, true);
+		if (v.type == jbvNull)
+			appendStringInfoString(out, "NULL");
+		else
+			append_element(out, input_text(TEXTOID, &v));
+	}
+}
+
+/* The reverse of what apply/row_image.c writes.  PostGIS reads its own JSON. */
+static char *
+container_text(Oid type, JsonbValue *v)
+{
+	JsonbContainer *json = v->val.binary.data;
+	bool is_array = JsonContainerIsArray(json);
+	StringInfoData out;
+	const char *symbol;
+	Oid input;
+	Oid unused;
+
+	check_stack_depth();
+	getTypeInputInfo(type, &input, &unused);
+	symbol = paxos_function_symbol(input);
+	initStringInfo(&out);
+	if (is_array && type_is_array(type))
+		append_array(&out, get_element_type(type), json);
+	else if (!is_array && type_is_rowtype(type))
+		append_record(&out, type, json);
+	else if (!is_array && symbol != NULL && strcmp(symbol, "hstore_in") == 0)
+		append_hstore(&out, json);
+	else if (symbol != NULL && strcmp(symbol, "LWGEOM_in") == 0)
+		return json_text(v);
+	else
+		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+						errmsg("a JSON %s cannot be a value of type %s", is_array ? "array" : "object",
+							   format_type_be(type))));
+	return out.data;
+}
+
+/* What the input function of a type, which is no domain, is to be given.  JSON does not tell 3.0 from 3. */
+static char *
+input_text(Oid type, JsonbValue *v)
+{
+	if (is_json(type))
+		return json_text(v);
+	switch (v->type)
+	{
+		case jbvString:
+			return pnstrdup(v->val.string.val, v->val.string.len);
+		case jbvNumeric:
+			return paxos_is_integer(type) || type == DATEOID
+					   ? numeric_normalize(v->val.numeric)
+					   : DatumGetCString(DirectFunctionCall1(numeric_out, NumericGetDatum(v->val.numeric)));
+		case jbvBool:
+			return pstrdup(v->val.boolean ? "true" : "false");
+		default:
+			return container_text(type, v);
+	}
 }
 
 static void
@@ -156,97 +218,133 @@ refuse_change_of_key(PaxosApiColumn *c)
 					errhint("Delete the row and insert another.")));
 }
 
-/* "column default": what SQL's SET column = DEFAULT does.  The commands know it as one of the others. */
-#define SET_DEFAULT 0xff
+/* "column isnull", which becomes a comparison with a null. */
+#define COND_ISNULL 0xf0
 
-static uint8
-put_default(PaxosColumn *out, PaxosApiTable *t, PaxosApiColumn *c, const JsonbValue *v)
+static bool
+fits_integer(Oid type, const char *text)
 {
-	if (v->type != jbvBool || !v->val.boolean)
+	int64 most = type == INT2OID ? PG_INT16_MAX : type == INT4OID ? PG_INT32_MAX : PG_INT64_MAX;
+	char *end;
+	int64 n;
+
+	errno = 0;
+	n = strtoi64(text, &end, 10);
+	return errno == 0 && *end == '\0' && n <= most && n >= -most - 1;
+}
+
+/* Does the column's length or precision leave the value as it is? */
+static bool
+fits_typmod(PaxosApiColumn *c, char *text, Datum value)
+{
+	Datum stored;
+
+	if (c->type >= FirstGenbkiObjectId)
+		stored = InputFunctionCall(&c->input, text, c->ioparam, c->typmod);
+	else if (!paxos_api_try_input(c->type, c->typmod, text, &stored))
+		return false;
+	return c->comparable &&
+		   DatumGetInt32(FunctionCall2Coll(&lookup_type_cache(c->type, TYPECACHE_CMP_PROC_FINFO)->cmp_proc_finfo,
+										   c->collation, stored, value)) == 0;
+}
+
+/*
+ * A value that is compared with the column or added to it, as SQL reads a literal there: without the column's domain, length
+ * and precision.  Returns its type if the column cannot hold it, or else InvalidOid.
+ */
+static Oid
+put_operand(PaxosColumn *out, PaxosApiColumn *c, char *text, bool number, bool amount)
+{
+	Datum value;
+
+	if (number && paxos_is_integer(c->type) && !fits_integer(c->type, text))
+	{
+		paxos_api_put_text(out, c, text);
+		return NUMERICOID;
+	}
+	if (number && amount && c->type == FLOAT4OID)
+	{
+		float8 exact = DatumGetFloat8(DirectFunctionCall1(float8in, CStringGetDatum(text)));
+
+		paxos_api_put_text(out, c, text);
+		return (float8) (float4) exact == exact ? InvalidOid : FLOAT8OID;
+	}
+	value = InputFunctionCall(&c->input, text, c->ioparam, -1);
+	if (c->typmod >= 0 && !fits_typmod(c, text, value))
+	{
+		paxos_api_put_text(out, c, paxos_fixed_output(&c->output, value));
+		return c->type;
+	}
+	paxos_api_put_value(out, c, value);
+	return InvalidOid;
+}
+
+static bool
+flag_of(const PaxosApiColumn *c, const JsonbValue *v, bool is_default)
+{
+	if (v->type != jbvBool || (is_default && !v->val.boolean))
 		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-						errmsg("\"%s default\" must be true", c->name)));
-	if (c->is_key)
-		refuse_change_of_key(c);
-	paxos_api_refuse_unassignable(c, false);
-	paxos_api_put_default(out, t, c);
-	return out->op == PAXOS_VALUE_EXPRESSION ? PAXOS_SET_EXPRESSION : PAXOS_SET_ASSIGN;
+						is_default ? errmsg("\"%s default\" must be true", c->name)
+								   : errmsg("\"%s isnull\" must be true or false", c->name)));
+	return v->val.boolean;
 }
 
 /*
- * A command can only hold values of the column's precision.  None lies between a bound and its rounded value, so the comparison
- * stays exact if it includes or excludes the latter.
+ * A returned row shows a JSON null and SQL's null alike, also within an array or a record.  To match that row, such a value
+ * is compared as JSON.  So is one whose type has no equality.
  */
 static uint8
-comparison_with_rounded(const PaxosApiColumn *c, uint8 op, char *text, Datum rounded)
+condition_op(const PaxosApiColumn *c, uint8 op, bool isnull)
 {
-	int32 typmod = c->typmod;
-	Oid type;
-	Oid input;
-	Oid parameter;
-	int order;
+	bool as_json = isnull ? is_json(c->base) : !c->comparable || (c->has_json && c->base != JSONBOID);
 
-	if (op != PAXOS_COND_LT && op != PAXOS_COND_LE && op != PAXOS_COND_GT && op != PAXOS_COND_GE)
-		return op;
-	type = getBaseTypeAndTypmod(c->type, &typmod);
-	if (typmod < 0 ||
-		(type != NUMERICOID && type != TIMEOID && type != TIMESTAMPOID && type != TIMESTAMPTZOID))
-		return op;
-	getTypeInputInfo(type, &input, &parameter);
-	order = DatumGetInt32(
-		FunctionCall2(&lookup_type_cache(type, TYPECACHE_CMP_PROC_FINFO)->cmp_proc_finfo, rounded,
-					  OidInputFunctionCall(input, text, parameter, -1)));
-	if (order == 0)
-		return op;
-	if (op == PAXOS_COND_LT || op == PAXOS_COND_LE)
-		return order < 0 ? PAXOS_COND_LE : PAXOS_COND_LT;
-	return order > 0 ? PAXOS_COND_GE : PAXOS_COND_GT;
+	if (as_json && (op == PAXOS_COND_EQ || op == PAXOS_COND_NE))
+		return op == PAXOS_COND_EQ ? PAXOS_COND_JSON_EQ : PAXOS_COND_JSON_NE;
+	if (!c->comparable && op != PAXOS_COND_EQ && op != PAXOS_COND_NE)
+		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_FUNCTION),
+						errmsg("column \"%s\" cannot be compared: type %s has no default btree operator class",
+							   c->name, format_type_be(c->type))));
+	return op;
 }
 
-/*
- * One JSON value as a value of the column: validated, in canonical text.  With += and -= it may
- * be of another type, and becomes an expression: '*op' says so.
- */
-static void
-put_json(PaxosColumn *out, PaxosApiTable *t, PaxosApiColumn *c, JsonbValue *v, bool sets, uint8 *op)
+/* One JSON value, validated and in canonical text.  Returns what PaxosApiList.operand says of it. */
+static Oid
+put_json(PaxosColumn *out, PaxosApiTable *t, PaxosApiColumn *c, JsonbValue *v, bool compares, uint8 op)
 {
-	ErrorContextCallback callback;
 	ColumnContext where = {t->name, c->name};
-	char *text;
+	ErrorContextCallback callback = {error_context_stack, column_error_context, &where};
+	bool amount = !compares && (op == PAXOS_SET_ADD || op == PAXOS_SET_SUBTRACT);
+	Oid operand = InvalidOid;
+	char *text = NULL;
 
-	if (sets && *op == SET_DEFAULT)
-	{
-		*op = put_default(out, t, c, v);
-		return;
-	}
-	if (sets && (*op == PAXOS_SET_ADD || *op == PAXOS_SET_SUBTRACT))
-		c = paxos_api_without_domain(c);
-	text = v->type == jbvNull ? NULL : input_text(c, v);
-	callback.callback = column_error_context;
-	callback.arg = &where;
-	callback.previous = error_context_stack;
-	error_context_stack = &callback;
-
-	if (sets &&
-		((*op == PAXOS_SET_ADD && !c->can_add) || (*op == PAXOS_SET_SUBTRACT && !c->can_subtract)))
-	{
-		if (c->is_key)
-			refuse_change_of_key(c);
-		paxos_api_refuse_unassignable(c, false);
-		paxos_api_put_sum(out, c, *op == PAXOS_SET_SUBTRACT, text, v->type == jbvNumeric);
-		*op = text != NULL ? PAXOS_SET_EXPRESSION : PAXOS_SET_ASSIGN;
-	}
-	else if (text == NULL)
-		paxos_api_put_null(out, c);
+	if (op == PAXOS_SET_DEFAULT)
+		(void) flag_of(c, v, true);
+	else if (op == COND_ISNULL)
+		op = flag_of(c, v, false) ? PAXOS_COND_EQ : PAXOS_COND_NE;
 	else
 	{
-		Datum value = InputFunctionCall(&c->input, text, c->ioparam, c->typmod);
-
-		paxos_api_put_value(out, c, value);
-		if (!sets)
-			*op = comparison_with_rounded(c, *op, text, value);
+		text = v->type == jbvNull ? NULL : input_text(c->base, v);
+		if (compares)
+			op = condition_op(c, op, text == NULL);
 	}
+	if (compares || amount)
+		c = paxos_api_without_domain(c);
 
+	error_context_stack = &callback;
+	if (amount && !(op == PAXOS_SET_ADD ? c->can_add : c->can_subtract))
+	{
+		operand = paxos_api_sum_operand(c, op == PAXOS_SET_SUBTRACT, text, v->type == jbvNumeric);
+		paxos_api_put_text(out, c, text);
+	}
+	else if (text != NULL && (compares || amount))
+		operand = put_operand(out, c, text, v->type == jbvNumeric, amount);
+	else if (text != NULL)
+		paxos_api_put_value(out, c, InputFunctionCall(&c->input, text, c->ioparam, c->typmod));
+	if (text == NULL)
+		paxos_api_put_null(out, c);
+	out->op = op;
 	error_context_stack = callback.previous;
+	return operand;
 }
 
 /* ------------------------------------------------------------------
@@ -262,12 +360,12 @@ typedef struct OpName
 
 static const OpName condition_ops[] = {
 	{"=", PAXOS_COND_EQ},  {"<>", PAXOS_COND_NE}, {"!=", PAXOS_COND_NE}, {"<", PAXOS_COND_LT},
-	{"<=", PAXOS_COND_LE}, {">", PAXOS_COND_GT},  {">=", PAXOS_COND_GE}, {NULL, 0}};
+	{"<=", PAXOS_COND_LE}, {">", PAXOS_COND_GT},  {">=", PAXOS_COND_GE}, {"isnull", COND_ISNULL}, {NULL, 0}};
 
 static const OpName set_ops[] = {{"+=", PAXOS_SET_ADD},
 								 {"-=", PAXOS_SET_SUBTRACT},
 								 {"=", PAXOS_SET_ASSIGN},
-								 {"default", SET_DEFAULT},
+								 {"default", PAXOS_SET_DEFAULT},
 								 {NULL, 0}};
 
 static const OpName no_ops[] = {{NULL, 0}};
@@ -311,11 +409,11 @@ resolve_name(PaxosApiTable *t, const char *what, const OpName *ops, uint8 plain,
 		 ops == set_ops
 			 ? errhint("Write \"column\", \"column +=\", \"column -=\" or \"column default\".")
 			 : errhint(
-				   "Write \"column\", or \"column\", a space and one of =, <>, <, <=, >, >=.")));
+				   "Write \"column\", or \"column\", a space and one of =, <>, <, <=, >, >=, isnull.")));
 }
 
 static PaxosApiList
-columns_from_json(PaxosApiTable *t, const char *what, const OpName *ops, uint8 plain, Jsonb *json)
+columns_from_json(PaxosApiTable *t, const char *what, const OpName *ops, uint8 plain, bool compares, Jsonb *json)
 {
 	PaxosApiList out;
 	JsonbIterator *it;
@@ -330,6 +428,7 @@ columns_from_json(PaxosApiTable *t, const char *what, const OpName *ops, uint8 p
 	out.n = 0;
 	out.at = palloc_array(PaxosColumn, max + 1);
 	out.column = palloc_array(PaxosApiColumn *, max + 1);
+	out.operand = palloc_array(Oid, max + 1);
 
 	it = JsonbIteratorInit(&json->root);
 	JsonbIteratorNext(&it, &v, true);
@@ -358,8 +457,9 @@ columns_from_json(PaxosApiTable *t, const char *what, const OpName *ops, uint8 p
 		}
 
 		JsonbIteratorNext(&it, &v, true);
-		put_json(&out.at[out.n], t, c, &v, ops == set_ops, &op);
-		out.at[out.n].op = op;
+		if (c->is_key && ops == set_ops)
+			refuse_change_of_key(c);
+		out.operand[out.n] = put_json(&out.at[out.n], t, c, &v, compares, op);
 		out.column[out.n] = c;
 		out.n++;
 	}
@@ -369,34 +469,20 @@ columns_from_json(PaxosApiTable *t, const char *what, const OpName *ops, uint8 p
 PaxosApiList
 paxos_api_row_from_json(PaxosApiTable *t, const char *what, Jsonb *json)
 {
-	return columns_from_json(t, what, no_ops, 0, json);
+	return columns_from_json(t, what, no_ops, 0, false, json);
 }
 
-/* Conditions compare, so the type must be comparable. */
 PaxosApiList
 paxos_api_conditions_from_json(PaxosApiTable *t, const char *what, bool ops, Jsonb *json)
 {
-	PaxosApiList out =
-		columns_from_json(t, what, ops ? condition_ops : no_ops, PAXOS_COND_EQ, json);
-
-	for (int i = 0; i < out.n; i++)
-	{
-		if (!out.column[i]->comparable)
-			ereport(
-				ERROR,
-				(errcode(ERRCODE_UNDEFINED_FUNCTION),
-				 errmsg(
-					 "column \"%s\" cannot be compared: type %s has no default btree operator class",
-					 out.column[i]->name, format_type_be(out.column[i]->type))));
-	}
-	return out;
+	return columns_from_json(t, what, ops ? condition_ops : no_ops, PAXOS_COND_EQ, true, json);
 }
 
 PaxosApiList
 paxos_api_sets_from_json(PaxosApiTable *t, const char *what, bool ops, Jsonb *json,
 						 const PaxosApiList *key)
 {
-	PaxosApiList all = columns_from_json(t, what, ops ? set_ops : no_ops, PAXOS_SET_ASSIGN, json);
+	PaxosApiList all = columns_from_json(t, what, ops ? set_ops : no_ops, PAXOS_SET_ASSIGN, false, json);
 	PaxosApiList out = all;
 
 	out.n = 0;
@@ -414,6 +500,7 @@ paxos_api_sets_from_json(PaxosApiTable *t, const char *what, bool ops, Jsonb *js
 		}
 		paxos_api_refuse_unassignable(c, false);
 		out.at[out.n] = all.at[i];
+		out.operand[out.n] = all.operand[i];
 		out.column[out.n] = c;
 		out.n++;
 	}
@@ -426,8 +513,8 @@ paxos_api_sets_from_json(PaxosApiTable *t, const char *what, bool ops, Jsonb *js
 PaxosApiList
 paxos_api_key_from_json(PaxosApiTable *t, Jsonb *json)
 {
-	PaxosApiList given = columns_from_json(t, "key", no_ops, 0, json);
-	PaxosApiList out;
+	PaxosApiList given = columns_from_json(t, "key", no_ops, 0, false, json);
+	PaxosApiList out = {0};
 
 	for (int i = 0; i < given.n; i++)
 	{

@@ -11,7 +11,7 @@
  *
  * What it knows first is the row as it is on this node.  If another value is there at the slot,
  * the command has no effect and answers with that value.  The session learns it, looks at the row
- * again, which may have changed further, and sends the command once more (paxos_api_call()).
+ * again, which may have changed further, and sends the command once more (keyed/call_fast.c).
  * The answer is needed besides the look: in a transaction an operation may meet what one before it
  * in the same command has written, and no look at the table would ever find that.
  *
@@ -62,7 +62,7 @@ is_doubtful(const PaxosApiTable *t, const PaxosColumn *condition)
 {
 	const PaxosApiColumn *c = &t->columns[condition->attnum - 1];
 
-	if (condition->isnull)
+	if (condition->isnull || condition->op == PAXOS_COND_EXPRESSION)
 		return false;
 	return condition->op == PAXOS_COND_EQ || condition->op == PAXOS_COND_NE ? !c->equal_alike
 																			: !c->ordered_alike;

@@ -7,10 +7,11 @@
  * + and - (numbers, money, intervals), which are said as such and looked up at the slot
  * (keyed/keyed_row.c).
  *
- * It becomes the expression over the row that "SET c = c + x" would be (values/expression_write.c).
+ * It becomes the expression over the row that "SET c = c + x" would be (values/expression_write.c).  So does the
+ * one condition that needs an expression, that a jsonb is either kind of null.
  *
  * A timestamptz has days and months by the time zone of who counts, and the rules of a zone
- * come from files of each machine.  So they are counted in UTC, which needs none, and with an
+ * come from files of each machine.  So a command counts them only in UTC, and with an
  * interval as the zone, for which nothing is looked up: every node stores the same bits.
  *
  * No state.
@@ -22,9 +23,11 @@
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "nodes/value.h"
+#include "pgtime.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
+#include "utils/timestamp.h"
 
 #include "command/command.h"
 #include "keyed/columns.h"
@@ -61,7 +64,7 @@ choose_operator(PaxosApiColumn *c, const char *name, Oid type, const char *text,
 	static const Oid numbers[] = {INT4OID, INT8OID, NUMERICOID};
 	bool like_number = text == NULL || number || is_whole(text);
 
-	if (c->shape != PAXOS_SHAPE_PLAIN)
+	if (c->has_json)
 		return InvalidOid;
 	for (int i = 0; i < lengthof(numbers) && like_number; i++)
 	{
@@ -87,32 +90,6 @@ refuse(PaxosApiColumn *c, const char *name, Oid type, bool number)
 						: errmsg("type %s of column \"%s\" has no %s operator of its own",
 								 format_type_be(c->type), c->name, name),
 					number && intervals ? errhint("Give an interval, as \"1 hour\".") : 0));
-}
-
-/* Is it text of a value of this type?  For those of time, whose input only looks at the text. */
-static bool
-is_value(Oid type, const char *text)
-{
-	MemoryContext context = CurrentMemoryContext;
-	volatile bool good = true;
-	Oid input;
-	Oid param;
-
-	getTypeInputInfo(type, &input, &param);
-	PG_TRY();
-	{
-		(void) OidInputFunctionCall(input, pstrdup(text), param, -1);
-	}
-	PG_CATCH();
-	{
-		if (ERRCODE_TO_CATEGORY(geterrcode()) != ERRCODE_DATA_EXCEPTION)
-			PG_RE_THROW();
-		MemoryContextSwitchTo(context);
-		FlushErrorState();
-		good = false;
-	}
-	PG_END_TRY();
-	return good;
 }
 
 static Expr *
@@ -148,46 +125,81 @@ value_of(Expr *part, void *arg, bool *isnull)
 	return c->constvalue;
 }
 
-void
-paxos_api_put_sum(PaxosColumn *out, PaxosApiColumn *c, bool subtract, const char *text, bool number)
+Oid
+paxos_api_sum_operand(PaxosApiColumn *c, bool subtract, const char *text, bool number)
 {
 	const char *name = subtract ? "-" : "+";
+	Oid operand = InvalidOid;
+	Datum value;
+
+	if (!OidIsValid(choose_operator(c, name, c->type, text, number, &operand)))
+		refuse(c, name, c->type, number);
+	if (text == NULL || paxos_api_try_input(operand, -1, text, &value))
+		return operand;
+
+	/* two dates have no sum, and a date is no interval that is written wrongly */
+	if (operand == INTERVALOID && paxos_api_try_input(c->type, -1, text, &value))
+		refuse(c, name, c->type, number);
+	return exprType((Node *) constant(operand, text)); /* raises the error */
+}
+
+static bool
+depends_on_zone(const Const *amount)
+{
+	const Interval *interval = DatumGetIntervalP(amount->constvalue);
+	long offset;
+
+	return (interval->day != 0 || interval->month != 0) &&
+		   !(pg_get_timezone_offset(session_timezone, &offset) && offset == 0);
+}
+
+bool
+paxos_api_put_sum(PaxosColumn *set, PaxosApiColumn *c, Oid operand)
+{
+	const char *name = set->op == PAXOS_SET_SUBTRACT ? "-" : "+";
 	Oid type = c->type;
 	bool in_utc = type == TIMESTAMPTZOID;
-	Oid operand = InvalidOid;
-	Oid op;
+	Oid op = find_operator(name, type, operand);
+	Expr *amount;
 	Expr *expr;
 	const char *why;
 
-	op = choose_operator(c, name, type, text, number, &operand);
-	if (!OidIsValid(op))
-		refuse(c, name, type, number);
-	if (text == NULL)
+	if (set->isnull)
 	{
-		paxos_api_put_null(out, c);
-		return;
+		set->op = PAXOS_SET_ASSIGN;
+		return true;
 	}
-
-	/* two dates have no sum, and a date is no interval that is written wrongly */
-	if (operand == INTERVALOID && !is_value(operand, text) && is_value(type, text))
-		refuse(c, name, type, number);
-
+	amount = constant(operand, set->text);
+	if (in_utc && depends_on_zone((Const *) amount))
+		return false;
 	expr = (Expr *) makeVar(1, c->attnum, c->type, c->typmod, InvalidOid, 0);
 	if (in_utc)
 	{
 		op = find_operator(name, TIMESTAMPOID, operand);
 		expr = call(F_TIMEZONE_INTERVAL_TIMESTAMPTZ, constant(INTERVALOID, "0"), expr);
 	}
-	expr = call(get_opcode(op), expr, constant(operand, text));
+	expr = call(get_opcode(op), expr, amount);
 	if (in_utc)
 		expr = call(F_TIMEZONE_INTERVAL_TIMESTAMP, constant(INTERVALOID, "0"), expr);
 	else if (exprType((Node *) expr) != type)
 		expr = call(F_DATE_TIMESTAMP, expr, NULL);
 
 	if (!paxos_expr_expressible((Node *) expr, &why, NULL))
-		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("operator %s of type %s cannot be used with column \"%s\"", name,
-							   format_type_be(type), c->name),
-						errdetail_internal("%s", why), errhint("Use UPDATE.")));
-	paxos_api_put_text(out, c, paxos_expr_encode((Node *) expr, value_of, NULL));
+		return false;
+	set->op = PAXOS_SET_EXPRESSION;
+	set->text = paxos_expr_encode((Node *) expr, value_of, NULL);
+	return true;
+}
+
+void
+paxos_api_put_json_null(PaxosColumn *condition, PaxosApiColumn *c)
+{
+	CoalesceExpr *value = makeNode(CoalesceExpr);
+	Oid compare = condition->op == PAXOS_COND_JSON_EQ ? F_JSONB_EQ : F_JSONB_NE;
+
+	value->coalescetype = JSONBOID;
+	value->args = list_make2(makeVar(1, c->attnum, JSONBOID, -1, InvalidOid, 0), constant(JSONBOID, "null"));
+	paxos_api_put_text(condition, c,
+					   paxos_expr_encode((Node *) call(compare, (Expr *) value, constant(JSONBOID, "null")), value_of, NULL));
+	condition->op = PAXOS_COND_EXPRESSION;
 }

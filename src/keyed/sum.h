@@ -10,11 +10,15 @@
 #include "keyed/columns.h"
 
 /*
- * What the column becomes when this is added to it, or subtracted, as an expression: for a type
- * that has no such operator of its own.  'number': the text was no string; NULL: it is null, and so
- * is the sum.  42883 if no operator fits.
+ * The type of what is added to a column without + and - of its own; 42883 if there is no such operator.  'text' is NULL for
+ * a null, and 'number' says that it was a JSON number.
  */
-extern void paxos_api_put_sum(PaxosColumn *out, PaxosApiColumn *c, bool subtract, const char *text,
-							  bool number);
+extern Oid paxos_api_sum_operand(PaxosApiColumn *c, bool subtract, const char *text, bool number);
+
+/* Turns such a set into what a command can say.  Returns false if nodes might compute different values. */
+extern bool paxos_api_put_sum(PaxosColumn *set, PaxosApiColumn *c, Oid operand);
+
+/* The same for PAXOS_COND_JSON_EQ or _NE with a null, on a column of type jsonb. */
+extern void paxos_api_put_json_null(PaxosColumn *condition, PaxosApiColumn *c);
 
 #endif /* PAXOS_KEYED_SUM_H */

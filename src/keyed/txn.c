@@ -3,18 +3,17 @@
  *	  paxos_txn(): guards over rows of any consensus tables, and the one list of
  *	  operations or the other, decided at one slot (protocol.md § 6).
  *
- * It is one keyed command: every node evaluates the guards on the same rows and runs
- * the same list, so there is nothing to retry and nothing to be overtaken by.  What an
- * operation is, is keyed/functions.c's (each is that of one of its functions, from the same
- * JSON); what they do at the slot, keyed/keyed_row.c's.  Here: the shape of the three lists,
+ * On the fast path it is one keyed command: every node evaluates the guards on the same rows and runs
+ * the same list.  What an operation is, is keyed/functions.c's (each is that of one of its functions,
+ * from the same JSON); how they are carried out, keyed/call.c's.  Here: the shape of the three lists,
  * and of the answer.
  *
- * Which list runs is known at the slot only.  So all of both is checked here, and the
+ * Which list runs is known at the slot only.  So all of both is checked here, and on the fast path the
  * defaults of every row to insert are evaluated: a sequence moves for an insert that
  * does not happen, as it does for a statement that fails.
  *
  * The answer's rows are shown table by table to who may read whole rows of it.  Under a
- * request id it may be the answer to another call, by somebody else: which table a row
+ * request id it may be the answer to somebody else: which table a row
  * is of stands in what was remembered.
  *
  * No state; a crash loses nothing.
@@ -32,8 +31,6 @@
 #include "command/command.h"
 #include "command/result.h"
 #include "keyed/functions.h"
-#include "keyed/submit.h"
-#include "leases/fence.h"
 #include "tables/readable.h"
 #include "tables/table.h"
 
@@ -84,18 +81,19 @@ static const Form op_forms[] = {
 };
 
 /* Where in the arguments an error is. */
-typedef struct Place
-{
-	const char *list;
-	int number;
-} Place;
-
 static void
 place_error_context(void *arg)
 {
-	Place *place = arg;
+	const PaxosCall *call = arg;
+	int then_begins = call->n_guards;
+	int else_begins = then_begins + call->n_then;
 
-	errcontext("element %d of %s", place->number, place->list);
+	if (call->at >= else_begins)
+		errcontext("element %d of %s", call->at - else_begins + 1, "else_ops");
+	else if (call->at >= then_begins)
+		errcontext("element %d of %s", call->at - then_begins + 1, "then_ops");
+	else if (call->at >= 0)
+		errcontext("element %d of %s", call->at + 1, "compare");
 }
 
 /*
@@ -126,16 +124,16 @@ object_of(JsonbValue *v, Member member)
 	return JsonbValueToJsonb(v);
 }
 
-/* A fraction is no token, and one too large is that of no lock. */
+/* A fraction is no token, and one too large is that of no lock.  Some drivers return a bigint as a string. */
 static int64
 token_of(const JsonbValue *v)
 {
-	bool good = v->type == jbvNumeric;
+	bool good = v->type == jbvNumeric || v->type == jbvString;
 	int64 token = 0;
 
 	if (good)
 	{
-		char *text = numeric_normalize(v->val.numeric);
+		char *text = v->type == jbvString ? text_of(v, M_LOCK) : numeric_normalize(v->val.numeric);
 		char *end;
 
 		errno = 0;
@@ -202,7 +200,7 @@ check_members(const Form *form, JsonbContainer *json, JsonbValue **values)
 }
 
 static void
-read_op(PaxosKeyedOp *op, bool guard, JsonbValue *element)
+read_op(PaxosCall *call, bool guard, JsonbValue *element)
 {
 	JsonbContainer *json;
 	JsonbValue *values[N_MEMBERS];
@@ -224,7 +222,7 @@ read_op(PaxosKeyedOp *op, bool guard, JsonbValue *element)
 	check_members(form, json, values);
 	if (form == &lock_form)
 	{
-		paxos_fence_guard(op, token_of(values[M_LOCK]));
+		paxos_call_add_token(call, token_of(values[M_LOCK]));
 		return;
 	}
 
@@ -245,32 +243,29 @@ read_op(PaxosKeyedOp *op, bool guard, JsonbValue *element)
 	{
 		case PAXOS_VERB_INSERT_NEW:
 		case PAXOS_VERB_INSERT:
-			paxos_api_insert(op, verb, relid, "row", object_of(values[M_ROW], M_ROW));
-			break;
 		case PAXOS_VERB_UPSERT:
-			paxos_api_upsert(op, relid, "row", object_of(values[M_ROW], M_ROW));
+			paxos_api_insert(call, verb, relid, "row", object_of(values[M_ROW], M_ROW));
 			break;
 		case PAXOS_VERB_UPDATE:
-			paxos_api_update(op, relid, object_of(values[M_KEY], M_KEY),
+			paxos_api_update(call, relid, object_of(values[M_KEY], M_KEY),
 							 object_of(values[M_SET], M_SET), "where",
 							 object_of(values[M_WHERE], M_WHERE));
 			break;
 		default:
-			paxos_api_look(op, verb, relid, object_of(values[M_KEY], M_KEY), "where",
+			paxos_api_look(call, verb, relid, object_of(values[M_KEY], M_KEY), "where",
 						   object_of(values[M_WHERE], M_WHERE));
 			break;
 	}
 }
 
-static PaxosKeyedList
-read_list(FunctionCallInfo fcinfo, int arg, const char *name)
+/* '*n' is set first, for the context of errors. */
+static void
+read_list(PaxosCall *call, int arg, const char *name, int *n)
 {
-	PaxosKeyedList list;
+	FunctionCallInfo fcinfo = call->fcinfo;
 	Jsonb *json;
 	JsonbIterator *it;
 	JsonbValue v;
-	ErrorContextCallback callback;
-	Place place = {name, 0};
 
 	paxos_require_argument(fcinfo, arg, name);
 	json = PG_GETARG_JSONB_P(arg);
@@ -284,23 +279,30 @@ read_list(FunctionCallInfo fcinfo, int arg, const char *name)
 			 errdetail("It has %u elements; the limit is %d.", JB_ROOT_COUNT(json), MAX_OPERATIONS),
 			 errhint("Divide them among several calls, or use a transaction block.")));
 
-	callback.callback = place_error_context;
-	callback.arg = &place;
-	callback.previous = error_context_stack;
-	error_context_stack = &callback;
-
-	list.n = 0;
-	list.ops = palloc0_array(PaxosKeyedOp, Max(JB_ROOT_COUNT(json), 1));
+	*n = (int) JB_ROOT_COUNT(json);
 	it = JsonbIteratorInit(&json->root);
 	(void) JsonbIteratorNext(&it, &v, true);
 	while (JsonbIteratorNext(&it, &v, true) == WJB_ELEM)
 	{
-		place.number++;
-		read_op(&list.ops[list.n++], arg == 0, &v);
+		call->at = list_length(call->ops);
+		read_op(call, arg == 0, &v);
 	}
+	call->at = -1;
+}
 
-	error_context_stack = callback.previous;
-	return list;
+static void
+parse_txn(PaxosCall *call)
+{
+	int n_else;
+
+	if (PaxosFenceIsSet())
+		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("paxos_txn() does not support paxos.fence"),
+						errhint("RESET paxos.fence, and put {\"lock\": %s} in \"compare\".",
+								paxos_fence)));
+	read_list(call, 0, "compare", &call->n_guards);
+	read_list(call, 1, "then_ops", &call->n_then);
+	read_list(call, 2, "else_ops", &n_else);
 }
 
 /*
@@ -353,7 +355,7 @@ answer(const PaxosCommandResult *result, px_slot slot)
 
 	(void) pushJsonbValue(&state, WJB_BEGIN_OBJECT, NULL);
 	put_bool(&state, "succeeded", result->applied);
-	value.type = jbvNumeric;
+	value.type = slot != 0 ? jbvNumeric : jbvNull;
 	value.val.numeric = int64_to_numeric((int64) slot);
 	put(&state, "slot", &value);
 
@@ -365,7 +367,7 @@ answer(const PaxosCommandResult *result, px_slot slot)
 	for (int i = 0; i < result->n_parts; i++)
 	{
 		PaxosResultPart *part = &result->parts[i];
-		bool visible = paxos_may_see_rows(paxos_table_relid(part->table_id));
+		bool visible = paxos_result_shows_rows(result, paxos_table_relid(part->table_id));
 
 		(void) pushJsonbValue(&state, WJB_BEGIN_OBJECT, NULL);
 		put_bool(&state, "applied", part->applied);
@@ -380,12 +382,13 @@ answer(const PaxosCommandResult *result, px_slot slot)
 
 /* Which operation failed is not told: its DETAIL is for who may read all tables. */
 static bool
-may_see_all(const PaxosKeyedList *list, px_slot slot)
+may_see_all(const PaxosCall *call)
 {
-	for (int i = 0; i < list->n; i++)
+	for (int i = 0; i < list_length(call->ops); i++)
 	{
-		if (list->ops[i].verb != PAXOS_VERB_HOLDS &&
-			!paxos_may_see_error(paxos_table_relid(list->ops[i].table_id), slot))
+		const PaxosApiTable *t = paxos_call_op(call, i)->table;
+
+		if (t != NULL && !paxos_may_see_error(paxos_table_relid(t->table_id), call->slot))
 			return false;
 	}
 	return true;
@@ -395,30 +398,17 @@ may_see_all(const PaxosKeyedList *list, px_slot slot)
 Datum
 paxos_txn(PG_FUNCTION_ARGS)
 {
-	PaxosCommand command = {0};
-	PaxosTxn *txn = &command.u.txn;
-	PaxosCommandResult result;
-	px_slot slot;
+	PaxosCall call = {.function = "paxos_txn()", .fcinfo = fcinfo, .request_arg = 3, .parse = parse_txn, .is_txn = true, .at = -1};
+	ErrorContextCallback callback = {.callback = place_error_context, .arg = &call};
 
-	paxos_begin_write("paxos_txn()");
-	if (PaxosFenceIsSet())
-		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("paxos_txn() does not support paxos.fence"),
-						errhint("RESET paxos.fence, and put {\"lock\": %s} in \"compare\".",
-								paxos_fence)));
-	command.kind = PAXOS_COMMAND_TXN;
-	txn->guards = read_list(fcinfo, 0, "compare");
-	txn->then_ops = read_list(fcinfo, 1, "then_ops");
-	txn->else_ops = read_list(fcinfo, 2, "else_ops");
-	if (!paxos_api_call(fcinfo, 3, &command, &result, &slot))
-		return FunctionCallInvoke(fcinfo);
-	if (result.failed)
+	call.context = &callback;
+	paxos_call_run(&call);
+	if (call.result.failed)
 	{
-		/* an answer to another call: of which tables it speaks is not known */
-		if (result.replayed || !may_see_all(&txn->guards, slot) ||
-			!may_see_all(&txn->then_ops, slot) || !may_see_all(&txn->else_ops, slot))
-			result.detail = NULL;
-		paxos_result_raise(&result);
+		/* of which tables a remembered error speaks is not known */
+		if (call.result.replayed || !may_see_all(&call))
+			call.result.detail = NULL;
+		paxos_result_raise(&call.result);
 	}
-	PG_RETURN_JSONB_P(answer(&result, slot));
+	PG_RETURN_JSONB_P(answer(&call.result, call.slot));
 }

@@ -380,12 +380,12 @@ worker_commits(const px_batch_view *batch, px_slot slot)
  * that, the table knows: the watermark is part of its transaction.
  */
 static bool
-has_committed(px_slot slot, ItemPointer tid)
+has_committed(px_slot slot, ItemPointer tid, PaxosRequests *requests)
 {
 	Relation replicated;
 	PaxosReplicated now;
 
-	if (paxos_turn_committed(slot, tid))
+	if (paxos_turn_committed(slot, tid, requests))
 		return true;
 	StartTransactionCommand();
 	PushActiveSnapshot(GetTransactionSnapshot());
@@ -397,6 +397,7 @@ has_committed(px_slot slot, ItemPointer tid)
 	CommitTransactionCommand();
 	MemoryContextSwitchTo(paxos_learner.batch_cxt);
 	*tid = now.tid;
+	*requests = now.requests;
 	return now.applied == working.applied && now.digest == working.digest;
 }
 
@@ -416,6 +417,7 @@ run_turn(px_slot slot, const px_value_view *view, PaxosOutcome *outcome)
 	px_command_view command;
 	uint32_t pos = 0;
 	ItemPointerData tid;
+	PaxosRequests requests;
 	bool own;
 
 	if (!px_value_next_batch(view, &pos, &batch))
@@ -424,12 +426,13 @@ run_turn(px_slot slot, const px_value_view *view, PaxosOutcome *outcome)
 	own = batch.origin == paxos_shared->node_id;
 	if (outcome->certified_keys == NULL || !px_batch_next_command(&batch, &pos, &command) ||
 		!(own ? session_commits(&command, &batch, slot) : worker_commits(&batch, slot)) ||
-		!has_committed(slot, &tid))
+		!has_committed(slot, &tid, &requests))
 	{
 		turn_over = slot;
 		return false;
 	}
 	working.tid = tid;
+	working.requests = requests;
 	paxos_window_row_committed(&working, slot, outcome->certified_keys, outcome->n_certified_keys);
 	if (outcome->certified_parts != 0)
 		paxos_part_finished(&working, batch.origin, outcome->certified_parts);

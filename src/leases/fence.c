@@ -24,7 +24,7 @@
  *
  * Keyed operations are no transactions: with a fence, statements go the way of write sets
  * (keyed/plan.c), definitions that of transactions (ddl/origin/retry.c), and functions send a guard, which is
- * judged at the slot (keyed/functions.c).  So does paxos_txn() where its caller says {"lock": token}.
+ * judged at the slot (keyed/call.c).  So does paxos_txn() where its caller says {"lock": token}.
  *
  * State: the setting and the fence of the last commit, in this process.
  */
@@ -36,6 +36,7 @@
 #include "executor/tuptable.h"
 #include "miscadmin.h"
 #include "storage/ipc.h"
+#include "utils/memutils.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
@@ -237,17 +238,49 @@ paxos_fence_take(bool *needs_set)
 	taken_lease = place.session;
 }
 
+bool
+paxos_fence_add(int64 held_token)
+{
+	PaxosPlace place;
+	PaxosCapture *set;
+	PaxosCaptureToken *entry;
+	MemoryContext caller;
+
+	if (!holds(held_token, &place) || !lock_row(place.tid))
+		return false;
+	set = paxos_capture_current();
+	caller = MemoryContextSwitchTo(set->cxt);
+	entry = palloc_object(PaxosCaptureToken);
+	*entry = (PaxosCaptureToken){GetCurrentSubTransactionId(), held_token, place.session};
+	set->tokens = lappend(set->tokens, entry);
+	MemoryContextSwitchTo(caller);
+	return true;
+}
+
 void
 paxos_fence_put(PaxosPartRows *rows)
 {
+	ListCell *lc;
+
 	paxos_lease_keys_fence(&rows->body, taken_lease);
+	foreach (lc, paxos_capture_current()->tokens)
+		paxos_lease_keys_fence(&rows->body, ((PaxosCaptureToken *) lfirst(lc))->lease);
 }
 
 void
 paxos_fence_check(void)
 {
 	PaxosPlace place;
+	ListCell *lc;
 
 	if (taken_token != 0 && !holds(taken_token, &place))
 		paxos_fence_raise_not_held();
+	foreach (lc, paxos_capture_current()->tokens)
+	{
+		if (!holds(((PaxosCaptureToken *) lfirst(lc))->token, &place))
+			ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+							errmsg("could not serialize access due to the loss of a lock"),
+							errdetail("A token that paxos_txn() has compared no longer holds its lock."),
+							errhint("The transaction might succeed if retried.")));
+	}
 }

@@ -20,7 +20,10 @@ extern void paxos_assign_fence(const char *newval, void *extra);
  */
 extern void paxos_fence_take(bool *needs_set);
 
-/* After that: makes the set conflict with the end of the lease that holds the lock. */
+/* Does this token hold its lock?  If so, the transaction depends on that from here on, or fails with 40001. */
+extern bool paxos_fence_add(int64 held_token);
+
+/* After either: makes the set conflict with the end of the lease that holds the lock. */
 extern void paxos_fence_put(PaxosPartRows *rows);
 
 /* 55P03 if the lock has been lost since.  Call it after the base of the set is chosen. */

@@ -140,7 +140,7 @@ refuse_to_wait(const char *function)
 void
 paxos_session_may_wait(const char *function)
 {
-	paxos_api_begin_read(function);
+	paxos_api_begin_wait(function);
 	if (paxos_capture_current() != NULL)
 		refuse_to_wait(function);
 }
@@ -180,7 +180,7 @@ static void
 begin_command(const char *function)
 {
 	/* INSERT ... VALUES (paxos_session()) has locked no row yet, and what it waits for is short */
-	paxos_api_begin_read(function);
+	paxos_api_begin_wait(function);
 	if (!paxos_capture_is_empty())
 		refuse_to_wait(function);
 	need_keepers();

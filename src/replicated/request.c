@@ -16,7 +16,8 @@
  *
  * Invariants:
  * - A row whose expiry is below the log time is as good as absent, whether or
- *	 not it has been deleted yet.
+ *	 not it has been deleted yet.  For a write set it counts until it is deleted,
+ *	 because a set is judged without changing anything.
  * - Rows are deleted in the order in which they were decided, a bounded number
  *	 per slot, and more only as far as the bounds on count and bytes ask.  A row
  *	 of long retention at the front keeps younger expired ones from being
@@ -33,8 +34,10 @@
 #include "access/genam.h"
 #include "access/stratnum.h"
 #include "access/table.h"
+#include "access/xact.h"
 #include "catalog/indexing.h"
 #include "catalog/namespace.h"
+#include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
@@ -44,10 +47,12 @@
 
 #include "base/own_scan.h"
 #include "base/sql_function.h"
+#include "base/stand_aside.h"
 #include "command/command.h"
 #include "command/result.h"
 #include "replicated/own_table.h"
 #include "replicated/request.h"
+#include "tables/table.h"
 
 /* Columns of paxos.request; src/sql/30-learner.sql. */
 #define REQUEST_ID 1
@@ -74,23 +79,22 @@ delete_request(Relation rel, HeapTuple tuple, PaxosRequests *requests)
 	CatalogTupleDelete(rel, &tuple->t_self);
 }
 
-bool
-paxos_request_find(const pg_uuid_t *id, uint64 log_time_us, PaxosRequests *requests,
-				   PaxosCommandResult *result)
+/* 'requests' is NULL if nothing has expired. */
+static bool
+find(Relation rel, const pg_uuid_t *id, uint64 log_time_us, PaxosRequests *requests,
+	 Snapshot snapshot, PaxosCommandResult *result)
 {
-	Oid index;
-	Relation rel = paxos_own_table("request", "request_pkey", &index);
 	ScanKeyData key;
 	SysScanDesc scan;
 	HeapTuple tuple;
 	bool found = false;
 
 	ScanKeyInit(&key, REQUEST_ID, BTEqualStrategyNumber, F_UUID_EQ, UUIDPGetDatum(id));
-	scan = systable_beginscan(rel, index, true, SnapshotSelf, 1, &key);
+	scan = systable_beginscan(rel, PaxosPrimaryKeyIndex(rel), true, snapshot, 1, &key);
 	tuple = systable_getnext(scan);
 	if (HeapTupleIsValid(tuple))
 	{
-		if ((uint64) paxos_own_int64(rel, tuple, REQUEST_EXPIRES) < log_time_us)
+		if (requests != NULL && (uint64) paxos_own_int64(rel, tuple, REQUEST_EXPIRES) < log_time_us)
 			delete_request(rel, tuple, requests);
 		else
 		{
@@ -105,7 +109,31 @@ paxos_request_find(const pg_uuid_t *id, uint64 log_time_us, PaxosRequests *reque
 		}
 	}
 	systable_endscan(scan);
+	return found;
+}
+
+bool
+paxos_request_find(const pg_uuid_t *id, uint64 log_time_us, PaxosRequests *requests,
+				   PaxosCommandResult *result)
+{
+	Oid index;
+	Relation rel = paxos_own_table("request", "request_pkey", &index);
+	bool found = find(rel, id, log_time_us, requests, SnapshotSelf, result);
+
 	table_close(rel, NoLock);
+	return found;
+}
+
+bool
+paxos_request_read(const pg_uuid_t *id, PaxosCommandResult *result)
+{
+	Snapshot snapshot = paxos_applying ? SnapshotSelf : RegisterSnapshot(GetLatestSnapshot());
+	Relation rel = paxos_open_internal("request", AccessShareLock);
+	bool found = find(rel, id, 0, NULL, snapshot, result);
+
+	table_close(rel, AccessShareLock);
+	if (!paxos_applying)
+		UnregisterSnapshot(snapshot);
 	return found;
 }
 
@@ -182,6 +210,35 @@ paxos_request_forget(uint64 log_time_us, PaxosRequests *requests)
 	systable_endscan_ordered(scan);
 	index_close(index, AccessShareLock);
 	table_close(rel, NoLock);
+}
+
+void
+paxos_request_remember_set(const PaxosWriteSet *set, px_slot at_slot, uint64 log_time_us,
+						   PaxosRequests *requests)
+{
+	if (set->n_requests == 0)
+		return;
+	for (int i = 0; i < set->n_requests; i++)
+	{
+		PaxosCommand command = {.request_id = set->requests[i].id,
+								.request_retention_us = set->requests[i].retention_us};
+
+		set->requests[i].result->decided_at = at_slot;
+		paxos_request_remember(&command, at_slot, i, log_time_us, set->requests[i].result, requests);
+	}
+	CommandCounterIncrement();
+
+	/* An earlier turn of this process may have been rolled back. */
+	if (!paxos_applying)
+		paxos_request_reset();
+	paxos_request_forget(log_time_us, requests);
+}
+
+void
+paxos_request_before_turn(const PaxosWriteSet *set)
+{
+	if (set->n_requests > 0)
+		LockRelationOid(paxos_internal_relid("request"), RowExclusiveLock);
 }
 
 void

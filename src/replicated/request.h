@@ -3,8 +3,8 @@
  *	  Results remembered under the request ids that callers chose, so that the
  *	  same command sent again is not executed again (protocol.md § 5).
  *
- * All of it is replicated state and runs in the learner, inside the
- * transaction that applies a slot.
+ * All of it is replicated state, and is changed in the transaction that applies
+ * a slot: the learner's, or one in its turn.
  */
 #ifndef PAXOS_REPLICATED_REQUEST_H
 #define PAXOS_REPLICATED_REQUEST_H
@@ -37,6 +37,9 @@ typedef struct PaxosRequests
 extern bool paxos_request_find(const pg_uuid_t *id, uint64 log_time_us, PaxosRequests *requests,
 							   PaxosCommandResult *result);
 
+/* The same for any process, regardless of expiry.  It changes nothing. */
+extern bool paxos_request_read(const pg_uuid_t *id, PaxosCommandResult *result);
+
 /*
  * Remember the result of 'command' (which has a request id and was just not
  * found), decided at 'at_slot' as its index-th command.
@@ -48,6 +51,13 @@ extern void paxos_request_remember(const PaxosCommand *command, px_slot at_slot,
 /* At the end of a slot that remembered something: forget what is too old or too
  * much. */
 extern void paxos_request_forget(uint64 log_time_us, PaxosRequests *requests);
+
+/* Both of these for the calls of a certified set. */
+extern void paxos_request_remember_set(const PaxosWriteSet *set, px_slot at_slot, uint64 log_time_us,
+									   PaxosRequests *requests);
+
+/* Takes the locks for that, which a turn must not wait for. */
+extern void paxos_request_before_turn(const PaxosWriteSet *set);
 
 /* After any error: what was deleted may be back. */
 extern void paxos_request_reset(void);

@@ -22,6 +22,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "replicated/parts.h"
+#include "replicated/request.h"
 #include "replicated/set_feature.h"
 #include "replicated/turn.h"
 #include "replicated/watermark.h"
@@ -138,23 +139,26 @@ paxos_turn_write_slot(const PaxosTurnTables *tables, px_node origin, const Paxos
 	paxos_window_row(tables->window, slot, changed, n_changed);
 	PAXOS_EACH_FEATURE (f, at_slot)
 		f->at_slot(&after, origin, set, slot, true);
+	paxos_request_remember_set(set, slot, after.log_time_us, &after.requests);
 	if (set->n_parts > 0)
 		paxos_part_finish_here(tables->parts, &after, origin, set->parts_of);
 	if (!paxos_replicated_write(tables->replicated, &before, &after))
 		elog(ERROR, "%s.%s was changed by another process", PAXOS_SCHEMA, "replicated");
 	turn->after.tid = after.tid;
+	turn->after.requests = after.requests;
 	return slot;
 }
 
 /* ---- learner ---- */
 
 bool
-paxos_turn_committed(px_slot slot, ItemPointer tid)
+paxos_turn_committed(px_slot slot, ItemPointer tid, PaxosRequests *requests)
 {
 	if (pg_atomic_read_u64(&turn->base) < slot)
 		return false;
 	pg_read_barrier();
 	*tid = turn->after.tid;
+	*requests = turn->after.requests;
 	return true;
 }
 

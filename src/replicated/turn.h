@@ -55,7 +55,7 @@ extern void paxos_turn_write(px_slot slot, const PaxosReplicated *before,
 							 const PaxosReplicated *after);
 
 /* Has its session said, in its commit, that the slot is committed?  And where the row is. */
-extern bool paxos_turn_committed(px_slot slot, ItemPointer tid);
+extern bool paxos_turn_committed(px_slot slot, ItemPointer tid, PaxosRequests *requests);
 
 extern Size paxos_turn_shmem_size(void);
 extern void paxos_turn_shmem_init(void);

@@ -31,6 +31,7 @@
 #include "utils/syscache.h"
 
 #include "base/compat.h"
+#include "base/text_digest.h"
 #include "core/px_table.h"
 #include "tables/readable.h"
 #include "tables/table.h"
@@ -298,9 +299,24 @@ paxos_may_see_error(Oid relid, px_slot slot)
 	return filter == NULL || !is_altered_since(filter, slot);
 }
 
-static void
-restrict_images(int64 table_id, px_slot slot, char **previous, char **current)
+uint64
+paxos_result_reader(void)
 {
+	return paxos_text_digest(GetUserNameFromId(GetUserId(), false));
+}
+
+bool
+paxos_result_shows_rows(const PaxosCommandResult *result, Oid relid)
+{
+	return result->reader != 0 && result->reader == paxos_result_reader()
+			   ? paxos_role_reads_columns(relid, GetUserId())
+			   : paxos_role_reads_table(relid, GetUserId());
+}
+
+static void
+restrict_images(const PaxosCommandResult *result, int64 table_id, char **previous, char **current)
+{
+	px_slot slot = result->decided_at;
 	PaxosImageFilter *filter;
 
 	if (*previous == NULL && *current == NULL)
@@ -308,7 +324,7 @@ restrict_images(int64 table_id, px_slot slot, char **previous, char **current)
 
 	/* Callers ask that later, when a hidden column can have been dropped.  Our own tables lose none. */
 	if (!PaxosTableIsOwn(table_id) &&
-		!paxos_role_reads_table(paxos_table_relid(table_id), GetUserId()))
+		!paxos_result_shows_rows(result, paxos_table_relid(table_id)))
 	{
 		*previous = *current = NULL;
 		return;
@@ -330,12 +346,12 @@ paxos_result_restrict(PaxosCommandResult *result, bool own)
 			paxos_result_hide_values(result);
 		return;
 	}
-	restrict_images(result->table_id, result->decided_at, &result->previous, &result->current);
+	restrict_images(result, result->table_id, &result->previous, &result->current);
 	for (int i = 0; i < result->n_parts; i++)
 	{
 		PaxosResultPart *part = &result->parts[i];
 
-		restrict_images(part->table_id != 0 ? part->table_id : result->table_id, result->decided_at,
+		restrict_images(result, part->table_id != 0 ? part->table_id : result->table_id,
 						&part->previous, &part->current);
 	}
 }

@@ -55,6 +55,10 @@ extern char *paxos_image_filter_apply(const PaxosImageFilter *filter, char *json
  */
 extern void paxos_result_restrict(PaxosCommandResult *result, bool own);
 
+/* The current user, as PaxosCommandResult.reader; and may that user see the result's rows of this table? */
+extern uint64 paxos_result_reader(void);
+extern bool paxos_result_shows_rows(const PaxosCommandResult *result, Oid relid);
+
 /* Removes from the error of a command whatever can quote a value. */
 extern void paxos_result_hide_values(PaxosCommandResult *result);
 

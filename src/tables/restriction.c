@@ -149,64 +149,6 @@ paxos_referred_columns(Relation rel)
 }
 
 void
-paxos_refuse_triggers(Relation rel)
-{
-	if (paxos_has_origin_only(rel))
-		ereport(
-			ERROR,
-			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-			 errmsg(
-				 "table \"%s\" has a constraint or generated column that this function cannot evaluate",
-				 RelationGetRelationName(rel)),
-			 errdetail(
-				 "The function is executed by every node, but functions that are user-defined, are mutable or vary between servers run on one node only."),
-			 errhint("Use INSERT, UPDATE or DELETE.")));
-	if (paxos_rows_need_code(RelationGetRelid(rel), true))
-		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("table \"%s\" has an index or partition key that this function cannot "
-						"evaluate",
-						RelationGetRelationName(rel)),
-				 errdetail("The function is executed by every node at once, but user-defined code "
-						   "must first have succeeded on one."),
-				 errhint("Use INSERT, UPDATE or DELETE.")));
-	if (rel->rd_rules != NULL)
-		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("table \"%s\" has rules, which this function does not support",
-							   RelationGetRelationName(rel)),
-						errhint("Use INSERT, UPDATE or DELETE.")));
-	ereport(
-		ERROR,
-		(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-		 errmsg("table \"%s\" has triggers, foreign keys, row-level security, or deferrable or "
-				"exclusion constraints, which this function does not support",
-				RelationGetRelationName(rel)),
-		 errdetail("The function is executed by every node, but a trigger must fire on one node "
-				   "only."),
-		 errhint("Use INSERT, UPDATE or DELETE.")));
-}
-
-void
-paxos_refuse_reference(Relation rel, AttrNumber changes)
-{
-	const char *table = RelationGetRelationName(rel);
-
-	ereport(
-		ERROR,
-		(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-		 changes == InvalidAttrNumber
-			 ? errmsg("this function cannot delete rows of table \"%s\", to which foreign keys "
-					  "refer",
-					  table)
-			 : errmsg("this function cannot change column \"%s\" of table \"%s\", to which "
-					  "foreign keys refer",
-					  NameStr(TupleDescAttr(RelationGetDescr(rel), changes - 1)->attname), table),
-		 errdetail("The function is executed by every node, but a foreign key is checked on one "
-				   "node only."),
-		 errhint("Use UPDATE or DELETE.")));
-}
-
-void
 paxos_refuse_kept_table(Oid relid)
 {
 	int64 id = paxos_table_id(relid);

@@ -16,10 +16,9 @@ extern Oid paxos_policy_table(Oid policy);
 
 /*
  * Has the table triggers of a user, foreign keys to or from it, row-level security, an exclusion
- * or a deferrable constraint?  Then it is changed by write sets alone.  The error of a function that does not change it so: 0A000.
+ * or a deferrable constraint?  Then it is changed by write sets alone.
  */
 extern bool paxos_only_by_writeset(Relation rel);
-extern void paxos_refuse_triggers(Relation rel) pg_attribute_noreturn();
 
 /*
  * Must the session that writes a row evaluate expressions of the table?  Statements then take no fast path.  This
@@ -32,9 +31,6 @@ extern bool paxos_needs_origin(Relation rel);
  * do all that leaves every row there and these columns (attribute numbers) as they are.  Empty if not.
  */
 extern Bitmapset *paxos_referred_columns(Relation rel);
-
-/* The error of a function that would not leave them so: it deletes a row (0), or changes a column. */
-extern void paxos_refuse_reference(Relation rel, AttrNumber changes) pg_attribute_noreturn();
 
 /*
  * 42501 if it is a table of sessions, locks or versions, whose rows only the extension writes; who knows better

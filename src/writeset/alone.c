@@ -38,6 +38,7 @@
 #include "session/wait.h"
 #include "writeset/alone.h"
 #include "writeset/foreign.h"
+#include "writeset/lone_call.h"
 
 /* The time to close them grows with the square of their number. */
 #define MANY_PORTALS 1000
@@ -59,6 +60,7 @@ static bool utility_extended = false; /* it came by the extended protocol */
  */
 static const ErrorContextCallback *utility_context = NULL;
 
+static QueryDesc *outermost = NULL; /* while executor_depth is not zero; NULL if it is finishing */
 static const PlannedStmt *adopted = NULL;
 static bool committed = false; /* all of the statement, which is only returning its rows */
 
@@ -129,6 +131,8 @@ paxos_alone_run(PaxosExecutorCall *e)
 
 	if (executor_depth == 0 && utility_depth == 0)
 		paxos_command_decided = committed = false;
+	if (executor_depth == 0)
+		outermost = e->query;
 	PAXOS_NESTED(executor_depth, paxos_executor_pass(e), report_if_committed(context));
 }
 
@@ -136,6 +140,8 @@ paxos_alone_run(PaxosExecutorCall *e)
 void
 paxos_alone_finish(PaxosExecutorCall *e)
 {
+	if (executor_depth == 0)
+		outermost = NULL;
 	PAXOS_NESTED(executor_depth, paxos_executor_pass(e), (void) 0);
 }
 
@@ -281,6 +287,16 @@ paxos_runs_alone(PlannedStmt *plan)
 {
 	return (MyXactFlags & XACT_FLAGS_PIPELINING) == 0 && has_one_plan() &&
 		   paxos_stands_alone(plan, 1);
+}
+
+QueryDesc *
+paxos_alone_select(void)
+{
+	if (executor_depth != 1 || outermost == NULL || outermost->operation != CMD_SELECT ||
+		outermost->dest->mydest == DestIntoRel || outermost->dest->mydest == DestTransientRel ||
+		paxos_plan_names_table(outermost->plannedstmt))
+		return NULL;
+	return paxos_runs_alone(outermost->plannedstmt) ? outermost : NULL;
 }
 
 const char *

@@ -22,6 +22,9 @@ extern bool paxos_stands_alone(PlannedStmt *plan, int depth);
  */
 extern bool paxos_runs_alone(PlannedStmt *plan);
 
+/* In a function: the query that calls it directly, if that runs alone and is a SELECT that names no table; or NULL. */
+extern QueryDesc *paxos_alone_select(void);
+
 /* Before it runs: is it the only plan of the statement that the client has sent, in a transaction block or not? */
 extern bool paxos_is_clients_only_plan(const PlannedStmt *plan);
 

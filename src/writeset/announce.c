@@ -535,6 +535,15 @@ paxos_writeset_read_key(Oid relid, uint64 key)
 	read_key(paxos_capture_find(relid), key);
 }
 
+void
+paxos_writeset_relies_on(Oid relid, uint64 key, px_slot since)
+{
+	if (paxos_writeset_reads(relid))
+		paxos_writeset_read_key(relid, key);
+	if (paxos_captured != NULL && paxos_captured->read_at == 0)
+		paxos_captured->read_at = since;
+}
+
 bool
 paxos_writeset_upserts(Oid relid)
 {

@@ -11,7 +11,8 @@
  *
  * A function reads with the snapshot of its caller if it is STABLE; a VOLATILE one has snapshots
  * of its own, unless it runs in a parallel worker.  One may write if it is VOLATILE and has a
- * body; those in C are taken for what PostgreSQL and extensions bring along.  Of PostgreSQL's own,
+ * body; those in C are taken for what PostgreSQL and extensions bring along, except paxos_cas() and
+ * related functions.  Of PostgreSQL's own,
  * only those for large objects count.
  *
  * The node types of a plan have no place for remarks.  So a mark is written as one more function
@@ -30,6 +31,7 @@
 #include "utils/fmgroids.h"
 #include "utils/fmgrtab.h"
 #include "utils/syscache.h"
+#include "writeset/lone_call.h"
 
 #include "base/own_objects.h"
 #include "base/stand_aside.h"
@@ -50,8 +52,13 @@
 /* And for those among them that may read with the statement's snapshot. */
 #define READER_ITEM (-3)
 
+/* This one holds the location of the call that the statement consists of (writeset/lone_call.c). */
+#define LONE_ITEM (-4)
+
 typedef struct Called
 {
+	int n_keyed; /* calls of paxos_cas() and related functions */
+	Oid keyed;   /* one of these */
 	bool reader;
 	bool inquiry;
 	bool large_object;
@@ -133,6 +140,11 @@ look_at_function(Oid function, void *context)
 		if (is_volatile)
 			called->writers = list_append_unique_oid(called->writers, function);
 	}
+	else if (is_volatile && paxos_is_keyed_function(form))
+	{
+		called->n_keyed++;
+		called->keyed = function;
+	}
 	ReleaseSysCache(tuple);
 	return false;
 }
@@ -160,7 +172,7 @@ mark(PlannedStmt *stmt, int cache, uint32 hash)
 }
 
 static bool
-is_marked(const PlannedStmt *stmt, uint32 hash)
+has_mark(const PlannedStmt *stmt, int cache, uint32 hash)
 {
 	ListCell *lc;
 
@@ -168,7 +180,7 @@ is_marked(const PlannedStmt *stmt, uint32 hash)
 	{
 		const PlanInvalItem *item = lfirst_node(PlanInvalItem, lc);
 
-		if (item->cacheId == PROCOID && item->hashValue == hash)
+		if (item->cacheId == cache && item->hashValue == hash)
 			return true;
 	}
 	return false;
@@ -184,6 +196,15 @@ paxos_calls_plan(PaxosPlannerCall *p)
 	if (paxos_extension_here())
 		(void) look((Node *) p->query, &called); /* the planner scribbles on it */
 	stmt = paxos_planner_pass(p);
+	if (called.n_keyed > 0 && is_select)
+	{
+		int location = called.n_keyed == 1 && called.writers == NIL
+						   ? paxos_lone_call_location(stmt, called.keyed)
+						   : -1;
+
+		mark(stmt, location >= 0 ? LONE_ITEM : WRITER_ITEM,
+			 location >= 0 ? (uint32) location : called.keyed);
+	}
 	if (called.reader)
 		mark(stmt, PROCOID, CALLS_READER);
 	for (int i = 0; is_select && i < list_length(called.writers); i++)
@@ -200,15 +221,22 @@ paxos_calls_plan(PaxosPlannerCall *p)
 }
 
 bool
+paxos_consists_of_call(const PlannedStmt *stmt, const Node *call)
+{
+	return call != NULL && IsA(call, FuncExpr) &&
+		   has_mark(stmt, LONE_ITEM, (uint32) ((const FuncExpr *) call)->location);
+}
+
+bool
 paxos_calls_privilege_inquiry(const PlannedStmt *stmt)
 {
-	return is_marked(stmt, CALLS_INQUIRY);
+	return has_mark(stmt, PROCOID, CALLS_INQUIRY);
 }
 
 bool
 paxos_calls_large_object_lookup(const PlannedStmt *stmt)
 {
-	return is_marked(stmt, CALLS_LARGE_OBJECT);
+	return has_mark(stmt, PROCOID, CALLS_LARGE_OBJECT);
 }
 
 static bool
@@ -241,7 +269,7 @@ paxos_calls_reading_body(const PlannedStmt *stmt, bool (*test)(Oid function))
 bool
 paxos_calls_reader(const PlannedStmt *stmt)
 {
-	return is_marked(stmt, CALLS_READER);
+	return has_mark(stmt, PROCOID, CALLS_READER);
 }
 
 bool

@@ -21,6 +21,9 @@ extern bool paxos_calls_large_object_lookup(const PlannedStmt *stmt);
 /* A SELECT that calls a function which may write a consensus table. */
 extern bool paxos_calls_writer(const PlannedStmt *stmt);
 
+/* A SELECT that does nothing but this call of paxos_cas() or a related function.  It does not count as the former. */
+extern bool paxos_consists_of_call(const PlannedStmt *stmt, const Node *call);
+
 /* A SELECT that calls a function with a body, for which 'test' is true. */
 extern bool paxos_calls_user_function(const PlannedStmt *stmt, bool (*test)(Oid function));
 

@@ -425,6 +425,12 @@ cut_off(SubTransactionId subid)
 	while (paxos_captured->n_steps > 0 &&
 		   paxos_captured->steps[paxos_captured->n_steps - 1].subid >= subid)
 		paxos_captured->n_steps--;
+	while (paxos_captured->requests != NIL &&
+		   ((PaxosCaptureRequest *) llast(paxos_captured->requests))->subid >= subid)
+		paxos_captured->requests = list_delete_last(paxos_captured->requests);
+	while (paxos_captured->tokens != NIL &&
+		   ((PaxosCaptureToken *) llast(paxos_captured->tokens))->subid >= subid)
+		paxos_captured->tokens = list_delete_last(paxos_captured->tokens);
 	forget_held(subid);
 	forget_tables_made();
 	while (paxos_captured->n_changes > n_changes)

@@ -50,6 +50,9 @@ extern bool paxos_writeset_reads(Oid relid);
 extern const struct PaxosCaptureTable *paxos_writeset_looks_up(Oid relid);
 extern void paxos_writeset_read_key(Oid relid, uint64 key);
 
+/* At any isolation level: the transaction commits only if the row with this key is still as it was at that slot. */
+extern void paxos_writeset_relies_on(Oid relid, uint64 key, px_slot since);
+
 /*
  * INSERT ... ON CONFLICT in such a transaction reads the rows that have the unique keys of those it
  * proposes.  False: they cannot be told; it reads the table.
@@ -212,6 +215,20 @@ typedef struct PaxosCaptureHeld
 	SubTransactionId subid; /* whose rollback releases it, if any */
 } PaxosCaptureHeld;
 
+typedef struct PaxosCaptureRequest
+{
+	SubTransactionId subid;
+	PaxosSetRequest request;
+} PaxosCaptureRequest;
+
+/* A token that must still hold its lock at the commit (leases/fence.c). */
+typedef struct PaxosCaptureToken
+{
+	SubTransactionId subid;
+	int64 token;
+	int64 lease;
+} PaxosCaptureToken;
+
 struct PaxosCaptureMark;
 
 typedef struct PaxosCapture
@@ -251,6 +268,9 @@ typedef struct PaxosCapture
 	int n_held;
 	int held_room;
 	PaxosCaptureHeld *held; /* tables that others do not change until it ends (replicated/held.c) */
+	List *requests; /* PaxosCaptureRequest */
+	List *tokens;   /* PaxosCaptureToken */
+	px_slot read_at; /* below SERIALIZABLE: the slot that reads show, if any have been captured */
 } PaxosCapture;
 
 /* Of the running transaction; NULL: nothing has been captured. */

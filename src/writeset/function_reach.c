@@ -38,6 +38,7 @@
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/syscache.h"
+#include "writeset/lone_call.h"
 
 #include "base/once.h"
 #include "tables/table.h"
@@ -214,6 +215,8 @@ visit_proc_row(Search *search, HeapTuple tuple)
 	bool is_source;
 	char *code;
 
+	if (paxos_is_keyed_function((Form_pg_proc) GETSTRUCT(tuple)))
+		return true;
 	if (function < FirstNormalObjectId || language == ClanguageId ||
 		language == INTERNALlanguageId || list_member_oid(search->functions, function))
 		return false;

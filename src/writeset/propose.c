@@ -99,7 +99,7 @@ typedef struct Proposal
 	PaxosCommand command;
 	bool local;       /* the transaction has changed local tables, too */
 	bool may_leave;   /* its set can do without it (writeset/repeat.c) */
-	px_slot snapshot; /* SERIALIZABLE: the slot that it has read */
+	px_slot snapshot; /* the slot that it has read, if reads count */
 	uint64 *changed;  /* the keys that the window will note */
 	int n_changed;
 	PaxosTurnTables tables;
@@ -132,7 +132,7 @@ to_be_proposed(const PaxosCapture *set)
 			return true;
 	}
 	return set->n_changes > 0 || set->n_truncations > 0 || set->n_truncating > 0 ||
-		   set->n_steps > 0;
+		   set->n_steps > 0 || set->requests != NIL;
 }
 
 /*
@@ -148,7 +148,7 @@ advance_snapshot(PaxosWriteSet *w, const PaxosCapture *set, px_slot to)
 	int n;
 	int n_read;
 
-	if (!paxos_is_serializable() || to <= w->snapshot)
+	if ((!paxos_is_serializable() && set->read_at == 0) || to <= w->snapshot)
 		return answer;
 
 	/* 'w' lacks them if they have been sent in parts. */
@@ -224,6 +224,8 @@ begin(Proposal *p, bool repeatable)
 		ReleasePredicateLocks(false, false);
 		p->snapshot = paxos_replicated_applied(p->tables.replicated, GetTransactionSnapshot());
 	}
+	else
+		p->snapshot = p->set->read_at;
 	PushActiveSnapshot(GetLatestSnapshot());
 }
 
@@ -541,6 +543,9 @@ paxos_writeset_prepare(PaxosPreparation *as)
 	if (!paxos_writeset_pending() &&
 		(paxos_extra_rows_need() == PAXOS_EXTRA_NEVER || paxos_capture_for_notifications() == NULL))
 		return false;
+	if (paxos_capture_current()->requests != NIL)
+		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("cannot PREPARE a transaction that has used a request id")));
 	propose(paxos_capture_current(), false, as);
 	return true;
 }

@@ -15,6 +15,9 @@
  * is the commit.  Else the subtransaction is rolled back.  The query that PostgreSQL has made
  * for the statement never runs; it is only told how many rows there were.
  *
+ * A statement that consists of one call, such as paxos_cas(), runs as usual, because most take the fast path.  If the
+ * call cannot, the attempts are made inside it.
+ *
  * An attempt is followed by another
  *	- if its write set has lost, or the learner needed its locks;
  *	- if it met an error that rows make (a duplicate key, a missing parent), and this node was
@@ -387,6 +390,11 @@ typedef struct Repeated
 	bool changes;         /* it had to do with consensus tables */
 	bool wrote_before;    /* the transaction has, before the first attempt */
 	bool fires_as_commit; /* see prepare_deferred_triggers() */
+
+	/* For paxos_repeat_call(): what runs instead of the plan, and the error that it has ended with. */
+	void (*call)(void *arg);
+	void *arg;
+	ErrorData *error;
 } Repeated;
 
 /*
@@ -413,7 +421,10 @@ attempt(QueryDesc *query, Repeated *r, MemoryContext cxt)
 			(void) paxos_applied_in_time(r->slot, paxos_now_us() + GIVE_WAY_US);
 		base = paxos_turn_base();
 		paxos_rowless_commands = 0;
-		PaxosSetProcessed(query->estate, execute(query, fresh));
+		if (r->call != NULL)
+			r->call(r->arg);
+		else
+			PaxosSetProcessed(query->estate, execute(query, fresh));
 		if (r->fires_as_commit)
 			AfterTriggerFireDeferred();
 		paxos_alone_fire_triggers();
@@ -447,6 +458,12 @@ attempt(QueryDesc *query, Repeated *r, MemoryContext cxt)
 		r->changes = paxos_writeset_active();
 		paxos_retry_awaits_set = paxos_set_was_left();
 		RollbackAndReleaseCurrentSubTransaction();
+		if (r->call != NULL)
+		{
+			/* Each attempt of a call makes its own plans. */
+			paxos_writes_forget();
+			paxos_plan_begin_anew();
+		}
 		r->in_the_way = paxos_doomed_holds_lock() || paxos_writes_are_outdated();
 	}
 	PG_END_TRY();
@@ -493,10 +510,11 @@ was_behind(const ErrorData *error, const ErrorData *before, const Repeated *r)
 
 /* Nothing of a failed attempt stays, neither rows nor what was noted of them. */
 static void
-take_back(const QueryDesc *query, bool keeps_set)
+take_back(const QueryDesc *query, const Repeated *r, bool keeps_set)
 {
-	query->dest->rShutdown(query->dest);
-	if (ActivePortal->holdStore != NULL)
+	if (r->call == NULL)
+		query->dest->rShutdown(query->dest);
+	if (r->call == NULL && ActivePortal->holdStore != NULL)
 		tuplestore_clear(ActivePortal->holdStore);
 	paxos_answer_begin_anew();
 	if (!keeps_set)
@@ -585,23 +603,23 @@ was_applied_without_us(void)
 
 /* False: it has to run outside of a subtransaction, and has not run. */
 static pg_noinline bool
-run_until_certified(QueryDesc *query)
+run_until_certified(QueryDesc *query, Repeated *r)
 {
 	bool had_timeout = get_timeout_active(STATEMENT_TIMEOUT);
-	Repeated r = {.wrote_before = TransactionIdIsValid(GetTopTransactionIdIfAny())};
 	bool writes_locally = paxos_capture_local(); /* foreign tables count, too */
 	ErrorData *before = NULL;
 	px_usec held_since = 0;
 
+	r->wrote_before = TransactionIdIsValid(GetTopTransactionIdIfAny());
 	if (paxos_statement_timeout_ms != 0)
-		r.deadline = paxos_now_us() + (px_usec) paxos_statement_timeout_ms * 1000;
-	r.fires_as_commit = prepare_deferred_triggers(query, r.wrote_before);
+		r->deadline = paxos_now_us() + (px_usec) paxos_statement_timeout_ms * 1000;
+	r->fires_as_commit = prepare_deferred_triggers(query, r->wrote_before);
 	paxos_answer_hold();
 	for (;;)
 	{
 		MemoryContext cxt =
 			AllocSetContextCreate(CurrentMemoryContext, "paxos attempt", ALLOCSET_DEFAULT_SIZES);
-		ErrorData *error = attempt(query, &r, cxt);
+		ErrorData *error = attempt(query, r, cxt);
 		bool overtaken;
 
 		if (error != NULL && was_applied_without_us())
@@ -620,7 +638,7 @@ run_until_certified(QueryDesc *query)
 			!changes_consensus_tables(query->plannedstmt))
 		{
 			/* The plan needs what its start has announced to the write set. */
-			take_back(query, writes_locally || locks_consensus_rows(query->plannedstmt));
+			take_back(query, r, writes_locally || locks_consensus_rows(query->plannedstmt));
 			paxos_answer_end();
 			return false;
 		}
@@ -630,30 +648,46 @@ run_until_certified(QueryDesc *query)
 			check_timeout(had_timeout);
 			paxos_doomed_heard(true);
 		}
-		if (overtaken && r.in_the_way && paxos_answer_is_held() && paxos_restart_can_replan())
+		if (overtaken && r->in_the_way && r->call == NULL && paxos_answer_is_held() && paxos_restart_can_replan())
 		{
 			/* DDL waits for a lock of the plan itself, or has outdated the plan. */
-			take_back(query, false);
+			take_back(query, r, false);
 			paxos_answer_end();
-			paxos_restart_replanned(r.slot);
+			paxos_restart_replanned(r->slot);
 			return true;
 		}
-		if (!paxos_answer_is_held() || r.in_the_way ||
-			(r.deadline != 0 && paxos_now_us() > r.deadline) ||
-			!(overtaken || was_behind(error, before, &r)))
+		if (!paxos_answer_is_held() || r->in_the_way ||
+			(r->deadline != 0 && paxos_now_us() > r->deadline) ||
+			!(overtaken || was_behind(error, before, r)))
 		{
 			if (overtaken && error->sqlerrcode == ERRCODE_QUERY_CANCELED)
 				paxos_doomed_raise();
-			ReThrowError(error);
+			if (r->call == NULL)
+				ReThrowError(error);
+			paxos_writeset_begin_anew();
+			paxos_answer_end();
+			r->error = error;
+			return true;
 		}
 		before = error;
-		take_back(query, false);
+		take_back(query, r, false);
 		if (writes_locally)
 			paxos_writeset_local();
 		check_lock_timeout(query->plannedstmt, &held_since);
 		MemoryContextDelete(cxt);
 		pg_atomic_fetch_add_u64(&paxos_shared->n_repeated, 1);
 	}
+}
+
+ErrorData *
+paxos_repeat_call(QueryDesc *query, void (*call)(void *arg), void *arg)
+{
+	Repeated r = {.call = call, .arg = arg};
+
+	trigger_query_open = false;
+	if (IsolationUsesXactSnapshot() || !run_until_certified(query, &r))
+		call(arg);
+	return r.error;
 }
 
 /* ------------------------------------------------------------------
@@ -676,7 +710,7 @@ paxos_repeat_run(PaxosExecutorCall *e)
 		InstrStartNode(query->totaltime);
 	replaced = query;
 	trigger_query_open = (query->estate->es_top_eflags & EXEC_FLAG_SKIP_TRIGGERS) == 0;
-	done = run_until_certified(query);
+	done = run_until_certified(query, &(Repeated){0});
 	if (query->totaltime)
 		InstrStopNode(query->totaltime, done ? (double) query->estate->es_processed : 0);
 	if (done)

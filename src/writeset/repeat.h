@@ -19,6 +19,12 @@ extern bool paxos_retry_awaits_set;
 /* Counts the session's commands that take a slot and change no rows.  They are no reason for another attempt. */
 extern uint64 paxos_rowless_commands;
 
+/*
+ * Makes attempts of the call that the running query consists of.  Its write set may be certified on return.  Returns NULL, or
+ * the error of the last attempt, which has been rolled back.  Other errors are raised.
+ */
+extern ErrorData *paxos_repeat_call(QueryDesc *query, void (*call)(void *arg), void *arg);
+
 extern PaxosExecutorHandler paxos_repeat_run;
 extern PaxosExecutorHandler paxos_repeat_finish;
 

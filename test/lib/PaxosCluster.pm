@@ -403,7 +403,7 @@ sub misses_the_log
 	$node->stop;
 	$code->();
 	my @others = $self->alive;
-	$others[0]->sql("SELECT paxos_kv_put('k' || i, '1') FROM generate_series(1, 100) i");
+	$others[0]->fill_log(100);
 	$self->cut_logs($applied, @others);
 	$node->start;
 	$self->await_followers;
@@ -1284,6 +1284,13 @@ sub sql
 	my $r = $self->try($sql, %opt);
 	croak "node $self->{number}: $sql\n$r->{err}" unless $r->{ok};
 	return $r->{out};
+}
+
+# Makes so many log entries, with keys of paxos.kv.
+sub fill_log
+{
+	my ($self, $entries) = @_;
+	return $self->sql(join '', map { "SELECT paxos_kv_put('k$_', '1');" } 1 .. $entries);
 }
 
 # A test that a statement fails with this SQLSTATE (and message).

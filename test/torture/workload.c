@@ -433,17 +433,17 @@ tell_result(long number, Kind counted, const Operation *o, const PGresult *r)
 	bool applied = PQgetvalue(r, 0, 0)[0] == 't';
 	char previous[VALUE_BYTES];
 	char current[VALUE_BYTES];
+	const char *slot = PQgetisnull(r, 0, 1) ? "0" : PQgetvalue(r, 0, 1);
 
 	copy_value(previous, sizeof(previous), r, 2);
 	copy_value(current, sizeof(current), r, 3);
 	/* The key of the history is the address, and the row of that number says nothing about it. */
 	if (o->kind == SEAT_RESERVE || o->kind == SEAT_RELEASE)
-		finished(number, counted, TOLD_OK, " applied=%c slot=%s", applied ? 't' : 'f',
-				 PQgetvalue(r, 0, 1));
+		finished(number, counted, TOLD_OK, " applied=%c slot=%s", applied ? 't' : 'f', slot);
 	else
 	{
 		finished(number, counted, TOLD_OK, " applied=%c prev=%s cur=%s slot=%s",
-				 applied ? 't' : 'f', previous, current, PQgetvalue(r, 0, 1));
+				 applied ? 't' : 'f', previous, current, slot);
 		note_seen(o, current);
 	}
 	if (o->kind == SEAT_RESERVE && applied)

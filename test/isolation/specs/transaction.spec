@@ -1,6 +1,5 @@
-# A writing function inside a transaction block is refused, and nothing of it is
-# seen by anybody; the same call outside works.  A linearizable read is allowed in
-# a READ COMMITTED block, refused under a transaction-wide snapshot.
+# A writing function inside a transaction block is rolled back with it, and nothing of it is
+# seen by anybody; the same call outside takes effect at once.  A read works at every isolation level.
 
 setup
 {

@@ -90,9 +90,10 @@ is(join(' ', map { $_->sql($txn) } $n1, $n2), 'false true', 'a guard of paxos_tx
 is($c->same_everywhere('SELECT id, n FROM t ORDER BY id', 'all that'), "1|$n\n2|0", 'and nothing else happened');
 
 # An operation meets what those before it have written, and no look at the table shows that.
-my $chain = q(SELECT jsonb_path_query_array(paxos_txn('[]', '[{"op": "update", "table": "t", "key": {"id": 2}, "set": {"name": "zoe"}},
+my $chain = q(SELECT paxos_txn('[]', '[{"op": "update", "table": "t", "key": {"id": 2}, "set": {"name": "zoe"}},
 	{"op": "update", "table": "t", "key": {"id": 2}, "set": {"name": "una"}, "where": {"name <": "tom"}},
-	{"op": "update", "table": "t", "key": {"id": 2}, "set": {"n +=": 1}, "where": {"name": "una", "name >": "tom"}}]', '[]'), '$.results[*].applied'));
+	{"op": "update", "table": "t", "key": {"id": 2}, "set": {"n +=": 1}, "where": {"name": "una", "name >": "tom"}}]', '[]') AS answer \gset
+	SELECT jsonb_path_query_array(:'answer', '$.results[*].applied'));
 is($n1->sql($chain), '[true, false, false]', 'a chain of operations');
 is($n2->sql($chain), '[true, true, true]', 'on the other node');
 is($c->same_everywhere('SELECT name, n FROM t WHERE id = 2', 'both have'), 'una|1', 'the last one');
@@ -148,8 +149,9 @@ my @clients = map {
 	my $client = $_;
 	my $node = $client % 2 ? $n1 : $n2;
 	[ $node, $node->start_sql(qq(SET paxos.statement_timeout = '60s';
-		SELECT count(*) FILTER (WHERE applied) FROM generate_series(1, 100) i,
-		paxos_update_if('t', '{"id": 5}', jsonb_build_object('n +=', 1, 'name', substr('atz', 1 + i % 3, 1) || $client || '-' || i), '{"name <": "u"}', gen_random_uuid()))) ]
+		SELECT format('SELECT applied FROM paxos_update_if(%L, %L, %L, %L, gen_random_uuid())', 't', '{"id": 5}',
+			jsonb_build_object('n +=', 1, 'name', substr('atz', 1 + i % 3, 1) || $client || '-' || i), '{"name <": "u"}')
+		FROM generate_series(1, 100) i \\gexec\n)) ]
 } 1 .. 6;
 my $sum = 0;
 for (@clients)
@@ -157,7 +159,7 @@ for (@clients)
 	my ($node, $h) = @$_;
 	my $r = $node->finish_sql($h);
 	is($r->{sqlstate}, '00000', 'a client of six') or diag($r->{err});
-	$sum += $r->{out} || 0;
+	$sum += $r->{out} =~ tr/t//;
 }
 is($c->same_everywhere('SELECT n FROM t WHERE id = 5', 'the row'), $sum, "$sum changes were made, and as many reported");
 cmp_ok($sum, '>', 0, 'there were some');

@@ -128,7 +128,7 @@ arrives('an interrupted second copy is not taken for the first', 'copied');
 my $applied = $n2->sql('SELECT applied FROM paxos.status');
 crash_before_commit('event', $events + 2, sub { $old->sql('INSERT INTO event VALUES (-2)') });
 $c->await_followers;
-$n2->sql(q{SELECT paxos_kv_put('k' || i, '1') FROM generate_series(1, 100) i});
+$n2->fill_log(100);
 $c->cut_logs($applied + 10, $n2, $n3);
 $old->sql('INSERT INTO event VALUES (-3)');
 $n1->start;

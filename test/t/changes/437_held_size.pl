@@ -53,7 +53,7 @@ $node->sql('INSERT INTO second VALUES (1)');
 
 # This table is recorded later, so that subscription has no claim on it.  The other one has read all of it.
 $node->sql(q{SELECT paxos_record_changes('first', '1 day')}, %bob);
-$node->sql(q{SELECT count(paxos_upsert('first', jsonb_build_object('id', -i))) FROM generate_series(1, 10001) i}, %bob);
+$node->sql(join('', map { qq{SELECT FROM paxos_upsert('first', '{"id": -$_}');} } 1 .. 10_001), %bob);
 insert('first', 20);
 my $end = $node->sql('SELECT paxos_snapshot_position()');
 $node->sql("INSERT INTO paxos.subscription VALUES ('bob', $end)", %bob);

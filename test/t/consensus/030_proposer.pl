@@ -81,7 +81,7 @@ my $size = $leader->log_size;
 $slow->sigstop;
 my $written = 0;
 PaxosCluster::poll('the connection is cut', sub {
-	$written += $leader->sql("SELECT count(*) FROM generate_series(1, 20), LATERAL paxos_kv_put('big', to_jsonb(repeat('x', 300000))) WHERE applied");
+	$written += $leader->sql("SELECT applied FROM paxos_kv_put('big', to_jsonb(repeat('x', 300000)));" x 20) =~ tr/t//;
 	return $leader->log_since($size) =~ /connection to node $slow->{number} failed: too far behind/;
 });
 pass("a member that reads nothing is cut, after $written writes");

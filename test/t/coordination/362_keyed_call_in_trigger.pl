@@ -1,4 +1,4 @@
-# A trigger cannot call a function whose write would survive the rollback of its statement (src/keyed/submit.c, src/leases/sweeper.c).
+# A call in a trigger is rolled back with the trigger's statement (src/keyed/call.c, src/leases/sweeper.c).
 use strict;
 use warnings;
 use PaxosCluster;
@@ -15,12 +15,12 @@ SQL
 my $lease = $n->sql(q{SELECT paxos_session_open('1h')});
 $n->sql("INSERT INTO t VALUES (1, $lease)");
 
-$n->fails("SET default_transaction_isolation = '$_';\nDELETE FROM t", '25001', qr/cannot run inside a transaction/, "not in $_")
+$n->fails("SET default_transaction_isolation = '$_';\nDELETE FROM t", 'P0001', qr/after the write/, "in $_")
   for 'read committed', 'repeatable read', 'serializable';
 
 my $from = $n->log_size;
 $n->sql("SELECT paxos_session_close($lease)");
 PaxosCluster::poll('the sweeper has failed', sub { $n->log_since($from) =~ /rows of session $lease/ });
-like($n->log_since($from), qr/cannot run inside a transaction/, 'nor in a sweeper');
+like($n->log_since($from), qr/after the write/, 'and in a sweeper');
 is($n->sql('SELECT count(*) FROM written'), 0, 'nothing has been written');
 done_testing;

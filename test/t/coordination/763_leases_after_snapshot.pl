@@ -17,7 +17,7 @@ my $lease = $behind->sql("SELECT paxos_session_open('60s')");
 $c->cut([ $behind->id ], [ map { $_->id } @others ]);
 $leader->poll_sql('SELECT count(*) FROM paxos.members WHERE NOT connected', 1);
 my $slot = $leader->sql('SELECT paxos_barrier()');
-$leader->sql("SELECT paxos_kv_put('k' || i, '1') FROM generate_series(1, 100) i");
+$leader->fill_log(100);
 $c->cut_logs($slot + 80, @others);
 
 # The learner reads this table between the commit of the snapshot and its publication.

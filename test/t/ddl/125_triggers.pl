@@ -57,8 +57,6 @@ is($n[0]->sql("SELECT count(*) FROM log WHERE (at, what) IN (VALUES ('$n[2]{port
 	4, 'and where the statement ran');
 is($n[0]->sql("SELECT by FROM item"), $n[1]{port}, 'a row is as the trigger left it');
 unlike($n[0]->sql("EXPLAIN UPDATE item SET v = 1 WHERE id = 1"), qr/Paxos/i, 'no statement is of the keyed form');
-$n[0]->fails("SELECT paxos_upsert('item', '{\"id\": 1}')", '0A000', qr/has triggers/, 'paxos_upsert() would not heed it');
-$n[0]->fails("SELECT paxos_update_if('item', '{\"id\": 1}', '{\"v\": 2}', '{}')", '0A000', qr/has triggers/, 'nor would paxos_update_if()');
 
 # Statement triggers with the rows that changed; a constraint trigger that waits for the commit.
 $n[0]->sql("CREATE TRIGGER total AFTER INSERT ON item REFERENCING NEW TABLE AS fresh FOR EACH STATEMENT EXECUTE FUNCTION total()");

@@ -50,8 +50,7 @@ $n[0]->fails("CREATE TABLE t (id text PRIMARY KEY REFERENCES paxos.kv) USING pax
 $n[0]->fails("CREATE TABLE t (id int PRIMARY KEY REFERENCES p (v)) USING paxos", '42830', qr/no unique constraint/, 'to columns that are no key');
 $n[0]->sql("CREATE ROLE somebody; GRANT CREATE ON SCHEMA public TO somebody");
 $n[0]->fails("SET ROLE somebody; CREATE TABLE t (id int PRIMARY KEY REFERENCES p) USING paxos", '42501', qr/permission denied for table p/, 'without the privilege');
-$n[0]->fails("SELECT paxos_upsert('plain', '{\"id\": 1}')", '0A000', qr/foreign keys/, 'a keyed operation on a child');
-unlike($n[0]->sql("EXPLAIN DELETE FROM $_ WHERE id = 1"), qr/Paxos/, "nor has a statement on $_ that form") for qw(p plain);
+unlike($n[0]->sql("EXPLAIN DELETE FROM $_ WHERE id = 1"), qr/Paxos/, "a statement on $_ has no keyed form") for qw(p plain);
 $n[0]->fails("DROP TABLE p", '2BP01', qr/depend/, 'the table referred to stays');
 $n[0]->fails("DROP INDEX p_code", '2BP01', qr/by_code/, 'so does its index');
 

@@ -93,7 +93,7 @@ $n3->sql("MERGE INTO m USING (VALUES (50, 3), (9, 3)) s (i, r) ON id = i AND reg
 $n1->sql_after_barrier("UPDATE m3 SET what = 'leaf' WHERE id = 9 AND region = 3");
 $n1->sql("INSERT INTO m2 (region) VALUES (2)");
 is($n1->sql("SELECT paxos_update_if('m4', '{\"id\": 4, \"region\": 4}', '{\"what\": \"function\"}', '{}') IS NULL"), 'f', 'a function on a partition');
-$n1->fails("SELECT paxos_cas('m', '{}', '{}', '{}')", '42809', qr/partitioned/, 'on the whole it says what to do');
+is($n1->sql(q{SELECT current->>'what' FROM paxos_insert_if_not_exists('m', '{"id": 4, "region": 4}')}), 'function', 'and on the whole');
 $n1->fails("UPDATE m4 SET region = 1 WHERE id = 4 AND region = 4", '23514', qr/partition constraint/, 'a statement on a partition keeps to its bounds');
 $c->same_everywhere($rows, 'rows are where they belong');
 is($n2->sql("SELECT string_agg(tableoid::regclass || ' ' || what, ', ' ORDER BY id) FROM m WHERE what <> 'x'"), 'm4 function, m3 leaf, m1 copied, rest_high met', 'those too that moved');

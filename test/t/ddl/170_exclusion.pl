@@ -42,8 +42,7 @@ $n[1]->sql_after_barrier("SELECT 1");
 # What every node would do at the slot by itself.
 for my $table ('booking', 'place')
 {
-	$n[0]->fails("SELECT paxos_delete_if('$table', '{\"id\": 1}', '{}')", '0A000', qr/deferrable or exclusion/, "a keyed operation on $table");
-	unlike($n[0]->sql("EXPLAIN DELETE FROM $table WHERE id = 1"), qr/Paxos/, 'nor has a statement that form');
+	unlike($n[0]->sql("EXPLAIN DELETE FROM $table WHERE id = 1"), qr/Paxos/, "a statement on $table has no keyed form");
 }
 
 # Two nodes at once: neither has seen the other, and the second in the log is lost, also where the

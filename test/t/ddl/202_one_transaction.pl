@@ -119,7 +119,7 @@ $n[0]->fails("BEGIN; CREATE TABLE r (id int PRIMARY KEY); CREATE EXTENSION hstor
   if $n[0]->sql("SELECT count(*) FROM pg_available_extensions WHERE name = 'hstore'");
 $n[0]->fails("BEGIN; CREATE TABLE r (id int PRIMARY KEY) USING heap; CREATE TABLE s (id int PRIMARY KEY)", '0A000', qr/consensus tables and local tables/, 'a table of this node');
 $n[0]->fails("BEGIN; CREATE TABLE r (id int PRIMARY KEY); PREPARE TRANSACTION 'x'", '55000', qr/prepared transactions are disabled/, 'PREPARE TRANSACTION');
-$n[0]->fails("BEGIN; CREATE TABLE r (id int PRIMARY KEY); SELECT paxos_insert_if_not_exists('r', '{\"id\": 1}')", '25001', qr/transaction block/, 'a writing function');
+is($n[0]->sql(q{BEGIN; CREATE TABLE r (id int PRIMARY KEY); SELECT applied FROM paxos_insert_if_not_exists('r', '{"id": 1}'); ROLLBACK}), 't', 'but a writing function is not');
 
 $_->await_equal for $c, $new;
 PaxosSchema::same_after_snapshot($c);

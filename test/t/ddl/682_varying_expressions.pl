@@ -21,7 +21,7 @@ $n[$_]->sql_after_barrier("INSERT INTO t VALUES ($_ + 1, $_ + 2, '2026-01-02 20:
 $n[1]->sql('UPDATE t SET x = 0.5 WHERE id = 0');
 $n[1]->fails('INSERT INTO t VALUES (9, 100)', '23514', qr/t_x_check/, 'the origin checks a row');
 $n[1]->fails('ALTER TABLE t ADD CHECK (exp(x) < 3)', '23514', qr/violated/, 'and validates a new constraint');
-$n[1]->fails(q{SELECT paxos_upsert('t', '{"id": 9, "x": 5}')}, '0A000', qr/cannot evaluate/, 'keyed functions reject the table');
+$n[1]->fails(q{SELECT paxos_upsert('t', '{"id": 9, "x": 100}')}, '23514', qr/t_x_check/, 'and the row of a call');
 $n[1]->fails('CREATE UNIQUE INDEX ON t (exp(x))', '0A000', qr/different values/, 'every node would evaluate a unique index');
 is($n[0]->sql('SELECT count(*) FROM paxos.unportable_definitions'), 0, 'nothing is reported');
 

@@ -188,7 +188,6 @@ $n3->sql('DELETE FROM "S s".deed WHERE id = 1');
 $n3->sql('INSERT INTO "S s".products VALUES (7)');
 is($c->same_everywhere('SELECT d, array(TABLE "S s".trail ORDER BY 1) FROM "S s".deed d', 'rules and triggers of views'),
 	'(1,3,,t)|{1,2,7}', '... have acted once');
-$n1->fails(q{SELECT paxos_upsert('"S s".deed', '{"id": 5}')}, '0A000', qr/has rules/, 'a function does not bypass a rule');
 
 $n2->fails('DROP CAST ("S s".lamp AS boolean)', '2BP01', qr/view "S s".lit uses it/, 'a cast that a snapshot needs stays');
 $n2->fails(q{BEGIN; SET ROLE boss; CREATE FUNCTION other.label("S s".lamp) RETURNS text LANGUAGE sql RETURN 'lamp';

@@ -2,7 +2,7 @@
 # evaluates them: the functions here belong to an ordinary role, and a learner that called one would be stuck.
 #
 # Fails without each of these:
-#	such a table takes no keyed operation (paxos_only_by_writeset) ("paxos_upsert()")
+#	such a table takes no keyed operation (paxos_only_by_writeset) ("takes no fast path")
 #	the origin validates the rows (validate_rows) ("existing rows")
 #	a snapshot loads the rows as they come (paxos_origin_only_suspend) ("joined anew")
 use strict;
@@ -41,7 +41,7 @@ is($app->query($_), '', substr($_, 0, 60))
 like($app->query("ALTER TABLE guest ALTER nick TYPE text USING nick || '123456'"), qr/23514/, 'a conversion is checked');
 like($other->query("UPDATE guest SET name = 'Bartholomew' WHERE id = 2"), qr/23514/, 'the function is checked on every node');
 is($other->query("INSERT INTO guest VALUES (3, 'EVE ') RETURNING plain"), 'eve', 'and so is the column computed');
-like($other->query(q{SELECT paxos_upsert('guest', '{"id": 4}')}), qr/0A000.*cannot evaluate/, 'paxos_upsert() refuses the table');
+is($other->query(q{SELECT slot IS NULL FROM paxos_delete_if('guest', '{"id": -1}', '{}')}), 't', 'a call on the table takes no fast path');
 like($app->query('CREATE INDEX ON guest (short(name))'), qr/0A000/, 'an index cannot call the function in PL/pgSQL');
 like($app->query('DROP FUNCTION short'), qr/2BP01/, 'which cannot be dropped');
 

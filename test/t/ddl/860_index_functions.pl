@@ -63,7 +63,7 @@ like($other->query(q{INSERT INTO guest VALUES (2, 'ADA')}), qr/23505/, 'a unique
 works($other, q{INSERT INTO guest VALUES (2, 'Bob', '{c}', '2020-01-02 12:00+00', 'glad')});
 by_index(q{SELECT id FROM guest WHERE plain(name) = 'bob'}, 2, 'every node maintains the index');
 by_index(q{SELECT id FROM guest WHERE joined(tags) = 'a b' AND is_glad(m)}, 1, 'and a partial one');
-like($other->query(q{SELECT paxos_upsert('guest', '{"id": 4}')}), qr/0A000.*cannot evaluate/, 'paxos_upsert() refuses the table');
+is($other->query(q{SELECT slot IS NULL FROM paxos_delete_if('guest', '{"id": -1}', '{}')}), 't', 'a call on the table takes no fast path');
 
 works($other, q{SET TimeZone = 'Asia/Tokyo'}, 'SET search_path = pg_catalog');
 like($other->query(q{INSERT INTO app.guest VALUES (3, 'Eve', NULL, '2020-01-02 23:00+00')}),

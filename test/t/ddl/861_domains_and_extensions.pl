@@ -48,7 +48,7 @@ like($app->query('ALTER DOMAIN amount ADD CHECK (VALUE <= most())'), qr/23514/, 
 works($app, 'SET app.most = 7', 'ALTER DOMAIN amount ADD CHECK (VALUE <= most())',
 	'ALTER DOMAIN amount ADD CONSTRAINT later CHECK (VALUE < 2 * most()) NOT VALID', 'ALTER DOMAIN amount VALIDATE CONSTRAINT later',
 	'INSERT INTO tally VALUES (2)', 'SET app.most = 0', q{UPDATE guest SET alias = 'x'});
-like($app->query(q{SELECT paxos_upsert('tally', '{"n": 0}')}), qr/0A000.*cannot evaluate/, 'the table has no fast path any more');
+is($app->query(q{SELECT slot IS NULL FROM paxos_delete_if('tally', '{"n": -1}', '{}')}), 't', 'the table has no fast path any more');
 
 works($app, 'CREATE DOMAIN label AS text', 'CREATE TYPE pair AS (a int)', 'CREATE TABLE box (labels label[], p pair)');
 like($app->query($_), qr/0A000.*every node would have to check a domain/, "refused: $_")

@@ -58,7 +58,7 @@ for my $n ($n1, $other)
 $n1->sql(q{SELECT paxos_insert_if_not_exists('shop.article', jsonb_build_object('id', i, 'kind', 'k' || i, 'tags', ARRAY['a', NULL, 'c"d'],
 	'doc', jsonb_build_object('name', repeat('x', i * 10)), 'at', now())) FROM generate_series(1, 60) i});
 $n1->sql("SELECT paxos_update_if('stays', jsonb_build_object('id', i), '{\"v\": null}', '{}') FROM generate_series(1, 15) i");
-$n1->sql("SELECT paxos_kv_put('k' || i, to_jsonb(repeat('v', 3000))) FROM generate_series(1, 100) i");
+$n1->sql(join '', map { "SELECT paxos_kv_put('k$_', to_jsonb(repeat('v', 3000)));" } 1 .. 100);
 $c->await_equal;
 $c->cut_logs($had, $n1, $other);
 my $cut = $n1->sql('SELECT truncated FROM paxos.status');

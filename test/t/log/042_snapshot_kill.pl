@@ -84,7 +84,7 @@ $c->same_everywhere("SELECT count(*), sum(hashtextextended(v, 0)) FROM big", 'th
 # And where a table comes and goes while it is copied.
 my $applied = $away->sql('SELECT applied FROM paxos.status');
 $away->stop;
-$leader->sql("SELECT count(*) FROM generate_series(1, 200) i, LATERAL paxos_kv_put('k' || i, 'true')");
+$leader->fill_log(200);
 $c->cut_logs($applied, $leader, $other);
 $away->start;
 $away->poll_sql("SELECT state IN ('copying', 'loaded') FROM paxos.snapshot_progress");

@@ -14,7 +14,7 @@ $n3->stop;
 is(system('cp', '-a', $n3->datadir, $n3->datadir . '.earlier'), 0, 'files are kept');
 $n3->start;
 $c->await_followers;
-$n2->sql("SELECT paxos_upsert('t', jsonb_build_object('id', g, 'v', g)) FROM generate_series(21, 40) g");
+$n2->sql(join '', map { "SELECT paxos_upsert('t', jsonb_build_object('id', $_, 'v', $_));" } 21 .. 40);
 $c->await_equal;
 $n3->stop;
 is(system('rm', '-rf', $n3->datadir), 0, 'lost');

@@ -67,7 +67,7 @@ $n3->start;
 $n3->sql('CREATE DATABASE app', database => 'postgres');
 $n3->create_extension;
 $n3->sql('CREATE ROLE alice; CREATE ROLE owner');
-$n1->sql("SELECT paxos_kv_put('k' || i, '1') FROM generate_series(1, 100) i");
+$n1->fill_log(100);
 $c->cut_logs(1, $n1, $n2);
 $n1->sql("SELECT paxos_add_member('" . $n3->member_conninfo . "')");
 $n3->poll_sql("SELECT state = 'member' FROM paxos.status");

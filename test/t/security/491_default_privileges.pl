@@ -85,7 +85,7 @@ my $n3 = $c->add_server;
 $n3->start;
 $n3->create_extension;
 $n3->sql($roles);
-$n1->sql("SELECT paxos_kv_put('k' || i, '1') FROM generate_series(1, 20) i");
+$n1->fill_log(20);
 $c->cut_logs(1, $n1, $n2);
 $n1->sql("SELECT paxos_add_member('" . $n3->member_conninfo . "')");
 $n3->poll_sql("SELECT state = 'member' FROM paxos.status");

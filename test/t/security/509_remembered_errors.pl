@@ -23,7 +23,7 @@ for my $function (sort keys %calls)
 	like($n->try("SELECT $function($calls{$function}, '$id')")->{err}, qr/22P02: .*swordfish/, "$function: the error quotes the row");
 	like($n->sql($outcome), qr/swordfish/, 'a superuser can look it up');
 	like($n->sql($outcome, user => 'nobody'), qr/22P02\|the command failed; its message requires/, 'another role gets the SQLSTATE only');
-	like($n->try("SELECT paxos_txn('[]', '[]', '[]', '$id')", user => 'nobody')->{err},
+	like($n->try("SELECT $function($calls{$function}, '$id') LIMIT 1", user => 'nobody')->{err},
 		qr/22P02: the command failed; its message requires/, 'also when it uses the ID again');
 }
 

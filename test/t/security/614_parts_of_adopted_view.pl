@@ -42,7 +42,7 @@ $n1->sql(sprintf $_, 'same') for $VIEW, values %part;
 $n1->sql(sprintf $_, 'other') for $VIEW, $part{rule};
 $_->sql("SET paxos.ddl = tables;\nCREATE SCHEMA missing") for $n1, $n2;
 $n1->sql('ALTER DEFAULT PRIVILEGES IN SCHEMA missing GRANT SELECT ON TABLES TO app');
-$n1->sql(q{SELECT paxos_kv_put('k' || i, '1') FROM generate_series(1, 100) i});
+$n1->fill_log(100);
 $c->cut_logs($applied, $n1, $n2);
 my $log = $n3->log_size;
 $n3->start;

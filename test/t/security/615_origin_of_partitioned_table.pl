@@ -77,7 +77,7 @@ SQL
 $c->await_equal;
 $_->sql(q{CREATE OR REPLACE FUNCTION b.f() RETURNS trigger LANGUAGE other AS ''}, %eve) for $c->nodes;
 my $applied = $n1->sql('SELECT applied FROM paxos.status');
-$n1->sql(q{SELECT paxos_kv_put('k' || i, '1') FROM generate_series(1, 100) i});
+$n1->fill_log(100);
 $c->cut_logs($applied, $n1, $n2);
 my $new = $c->add_server;
 $new->start;

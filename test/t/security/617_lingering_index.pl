@@ -101,7 +101,7 @@ like($n2->log_since($before), qr/loaded a snapshot/, 'with a snapshot');
 # A key that is too large by itself needs no vote.
 $n1->sql($_) for 'CREATE EXTENSION btree_gist', 'CREATE TABLE g (id int PRIMARY KEY, t text, p point); CREATE INDEX ON g USING gist (t)';
 my $log = $n1->log_size;
-is($n1->try(q{SELECT paxos_upsert('g', jsonb_build_object('id', 1, 't', string_agg(md5(i::text), ''))) FROM generate_series(1, 400) i})->{sqlstate},
+is($n1->try(q{SELECT paxos_upsert('g', jsonb_build_object('id', 1, 't', (SELECT string_agg(md5(i::text), '') FROM generate_series(1, 400) i)))})->{sqlstate},
 	'54000', 'a key is too large for GiST');
 $n1->sql($_) for 'CREATE TABLE r (a int, b int)', 'INSERT INTO r VALUES (1, 2), (5, 0)';
 is($n1->try('CREATE INDEX ON r USING gist (int4range(a, b))')->{sqlstate}, '22000', 'an expression fails for the second row');

@@ -30,7 +30,7 @@ $session = $n->session(user => 'app');
 
 # Each warning quotes the long statement, and nobody reads them yet.
 my $comment = 'x' x 60_000;
-$session->query("CREATE FUNCTION pg_temp.replay(OUT r jsonb) LANGUAGE plpgsql AS \$\$BEGIN SELECT /* $comment */ paxos_txn('[]', '[]', '[]', $request) INTO r; END\$\$");
+$session->query("CREATE FUNCTION pg_temp.replay(OUT r jsonb) LANGUAGE plpgsql AS \$\$BEGIN SELECT /* $comment */ paxos_txn('[]', '[$operations]', '[]', $request) INTO r; END\$\$");
 $session->ask("\\set SHOW_CONTEXT always\nSELECT 'last: ' || (pg_temp.replay() -> 'results' ->> -1)");
 $n->poll_sql("SELECT wait_event = 'ClientWrite' FROM pg_stat_activity WHERE pid = $session->{pid}");
 $n->sql('ALTER TABLE bank.card DROP pin');

@@ -33,7 +33,7 @@ my $applied = $n3->sql('SELECT applied FROM paxos.status');
 $n3->stop;
 $n1->sql('DROP OPERATOR ~~~ (int, int)', %other);
 $n1->sql('CREATE VIEW v AS SELECT 1 === 1 AS planted');
-$n1->sql("SELECT paxos_kv_put('k' || i, '1') FROM generate_series(1, 100) i");
+$n1->fill_log(100);
 $c->cut_logs($applied, $n1, $n2);
 $n3->start;
 $n3->poll_sql(q{SELECT state = 'loaded' OR last_error ~ 'belongs to role' FROM paxos.snapshot_progress});

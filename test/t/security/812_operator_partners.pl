@@ -30,7 +30,8 @@ $c->await_equal;
 
 my $applied = $n3->sql('SELECT applied FROM paxos.status');
 $n3->stop;
-$n1->sql($_) for $CREATE, "SELECT paxos_kv_put('k' || i, '1') FROM generate_series(1, 100) i";
+$n1->sql($_) for $CREATE;
+$n1->fill_log(100);
 $c->cut_logs($applied, $n1, $n2);
 $n3->start;
 $n3->poll_sql(q{SELECT state = 'loaded' OR last_error !~ 'has a later state' FROM paxos.snapshot_progress});

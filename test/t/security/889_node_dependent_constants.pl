@@ -123,7 +123,7 @@ $n1->sql($_, %guest)
 is($c->same_everywhere('TABLE u', 'a conversion that checks such a domain'), 'f', '... is computed by the origin');
 
 $n1->sql('INSERT INTO t VALUES (1)', %guest);
-$n1->sql(q{SELECT paxos_kv_put('k' || i, '1') FROM generate_series(1, 100) i});
+$n1->fill_log(100);
 $c->cut_logs(0, $c->nodes);
 is($c->add_newcomer('n3', cut => 0)->sql_after_barrier('TABLE t'), '1|3', 'the other definitions are loaded from a snapshot');
 done_testing();

@@ -41,7 +41,7 @@ sub missed
 	$n1->sql($sql, %guest);
 	if ($name =~ /snapshot/)
 	{
-		$n1->sql(q{SELECT paxos_kv_put('k' || i, '1') FROM generate_series(1, 100) i});
+		$n1->fill_log(100);
 		$c->cut_logs($applied + 5, $n1, $n2);
 	}
 	my $offset = $n3->log_size;

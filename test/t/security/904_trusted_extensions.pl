@@ -50,7 +50,7 @@ my $applied = $n3->sql('SELECT applied FROM paxos.status');
 $n3->stop;
 $c->await_leader;
 $n1->sql(q{CREATE VIEW tagged AS SELECT id FROM t WHERE v @> '{1}'::int[]});
-$n1->sql(q{SELECT paxos_kv_put('k' || i, '1') FROM generate_series(1, 100) i});
+$n1->fill_log(100);
 $c->cut_logs($applied + 5, $n1, $n2);
 my $offset = $n3->log_size;
 $n3->start;

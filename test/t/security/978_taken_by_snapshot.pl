@@ -21,7 +21,7 @@ $n3->stop;
 $n1->poll_sql('SELECT true FROM paxos_barrier()');
 $n1->sql("SET paxos.ddl = 'all'; $_", user => 'alice') for @definitions;
 $n1->sql("SET paxos.ddl = 'all'; $common");
-$n1->sql("SELECT paxos_kv_put('k' || i, '1') FROM generate_series(1, 100) i");
+$n1->fill_log(100);
 $c->cut_logs($applied, $n1, $n2);
 $n3->start;
 

@@ -23,12 +23,7 @@ $a->fails("SELECT paxos_kv_put('k', to_jsonb(repeat('x', 2000000)))", '54000', q
 $a->fails("CREATE TABLE plain (id int PRIMARY KEY); SELECT paxos_insert_if_not_exists('plain', '{\"id\": 1}')", '42809', qr/plain/, 'not a consensus table');
 
 # ---- transactions ------------------------------------------------------------------
-$a->fails("BEGIN; SELECT paxos_kv_put('k', '1')", '25001', qr/transaction block/, 'a writing function in a transaction block');
-$a->fails("BEGIN; SAVEPOINT s; SELECT paxos_kv_put('k', '1')", '25001', qr/transaction/, 'in a subtransaction');
-$a->fails("DO \$\$ BEGIN BEGIN PERFORM paxos_kv_put('k', '1'); EXCEPTION WHEN division_by_zero THEN NULL; END; END \$\$", '25001',
-	qr/transaction/, 'in a block with an exception handler');
 $a->fails("BEGIN; ALTER TABLE plain SET ACCESS METHOD paxos", '25001', qr/transaction block/, 'a table that becomes a consensus table in a transaction block');
-$a->fails("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT paxos_kv_get('k')", '25001', qr/./, 'a linearizable read under a transaction-wide snapshot');
 $a->fails("BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT paxos_barrier()", '25001', qr/./, 'a barrier under a transaction-wide snapshot');
 
 # ---- row-level security ---------------------------------------------------------------

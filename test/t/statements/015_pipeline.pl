@@ -26,12 +26,11 @@ unlike(pipeline("SELECT paxos_kv_put('a', '1')", "SELECT paxos_kv_cas('a', '1', 
 	qr/ERROR/, 'writing functions in a pipeline');
 is($n->sql("SELECT paxos_kv_get('a')"), 3, 'each is done, in order');
 
-like(pipeline("SELECT paxos_kv_put('a', '4')", "INSERT INTO plain VALUES (1)", "SELECT 1 / 0"), qr/ERROR: +division by zero/, 'an error after one');
-is($n->sql("SELECT paxos_kv_get('a')"), 4, 'it stays, as it said');
-is($n->sql("SELECT count(*) FROM plain"), 0, 'what followed it is rolled back');
+like(pipeline("SELECT paxos_kv_put('a', '4')", "SELECT 1 / 0"), qr/ERROR: +division by zero/, 'an error after one');
+is($n->sql("SELECT paxos_kv_get('a')"), 3, 'rolls it back');
 
-like(pipeline("INSERT INTO plain VALUES (2)", "SELECT paxos_kv_put('a', '5')"), qr/ERROR: +paxos_kv_put\(\) cannot run inside a transaction block/,
-	'after an open statement it is refused');
-is($n->sql("SELECT paxos_kv_get('a')"), 4, 'and not done');
+like(pipeline("INSERT INTO plain VALUES (2)", "SELECT paxos_kv_put('a', '5')"), qr/ERROR: +cannot change consensus tables and local tables/,
+	'after an open statement it is part of that transaction');
+is($n->sql("SELECT paxos_kv_get('a'), count(*) FROM plain"), '3|0', 'and neither is done');
 
 done_testing;

@@ -26,7 +26,7 @@ END $$});
 $n->sql(q{CREATE TABLE again (id int PRIMARY KEY, note text DEFAULT repeat('-', 3)
 	|| query_to_xml('SELECT again()', true, true, '')::text
 	|| query_to_xml('SELECT 1', true, true, '')::text, other text DEFAULT 'x' || now()) USING paxos});
-is($n->sql(q{SELECT applied FROM paxos_insert_if_not_exists('again', '{"id": 0}')}), 't', 'a default that inserts into its own table');
+is($n->sql(q{SET paxos.local_writes = allow; SELECT applied FROM paxos_insert_if_not_exists('again', '{"id": 0}')}), 't', 'a default that inserts into its own table');
 is($n->sql(q{SELECT string_agg(id || ' ' || substring(note, 'made at depth \d') || ' ' || (note LIKE '---%1%') || ' ' || (other LIKE 'x%'), ', ' ORDER BY id) FROM again}),
 	'0 made at depth 0 true true, 1 made at depth 1 true true, 2 made at depth 2 true true, 3 made at depth 3 true true', 'each row has its own');
 

@@ -142,7 +142,7 @@ for (
 	$s->query("RESET statement_timeout; RESET paxos.statement_timeout") if $before;
 }
 
-# A statement that goes on when its function's command has been decided.
+# A statement that goes on after its call is a transaction.
 $s = $n->session;
 for (
 	["SELECT applied, pg_sleep(100) FROM paxos_upsert('acc', '{\"id\": 30, \"v\": 3}')", 'SELECT'],
@@ -153,9 +153,9 @@ for (
 	$s->ask($sql);
 	$n->poll_sql("SELECT wait_event = 'PgSleep' FROM pg_stat_activity WHERE pid = $s->{pid}");
 	kill 'INT', $s->{pid};
-	like($s->answer, qr/ERROR:  40003.*had been committed/, "$name, cancelled after its command was decided");
+	like($s->answer, qr/ERROR:  57014/, "$name, canceled after its call");
 }
-is($n->sql("SELECT count(*) FROM acc WHERE id IN (30, 31, 32)"), 3, 'they were done');
+is($n->sql("SELECT count(*) FROM acc WHERE id IN (30, 31, 32)"), 0, 'they have had no effect');
 $s->ask("SELECT pg_sleep(100)");
 $n->poll_sql("SELECT wait_event = 'PgSleep' FROM pg_stat_activity WHERE pid = $s->{pid}");
 kill 'INT', $s->{pid};

@@ -40,10 +40,10 @@ is($n[0]->sql("SELECT last_value FROM calls"), 1, 'and is called once');
 hears("INSERT INTO item SELECT 1, 'new'", 'ERROR 23505 I', 'a duplicate key that is there');
 hears("UPDATE item SET n = 1 / 0 WHERE k = 'k1'", 'ERROR 22012 I', 'a division by zero');
 
-# Writing functions of the extension refuse to run in a subtransaction, and so are called without.
+# A writing function of the extension is part of the attempt.
 $n[0]->sql("CREATE FUNCTION puts() RETURNS text LANGUAGE plpgsql AS 'BEGIN PERFORM nextval(''calls''); PERFORM paxos_kv_put(''a'', ''1'') FROM item WHERE id = 1; RETURN ''put''; END'");
-hears("SELECT puts()", 'row put SELECT 1 I', 'a function that runs in no block');
-is($n[0]->sql("SELECT last_value FROM calls"), 3, 'it was called twice');
+hears("SELECT puts()", 'row put SELECT 1 I', 'a function that calls one');
+is($n[0]->sql("SELECT last_value FROM calls"), 2, 'it was called once');
 
 # ---- sent already, and in the way of what comes before it ----
 

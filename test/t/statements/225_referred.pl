@@ -71,18 +71,17 @@ is($n2->sql($_->[0]), $_->[1], $_->[0]) for (
 	[ q(SELECT applied FROM paxos_upsert('amount', '{"id": 1, "v": 3}')), 't' ],
 	[ q(SELECT paxos_txn('[{"table": "acc", "key": {"id": 1}, "where": {"v": 8}}]', '[{"op": "update", "table": "acc", "key": {"id": 1}, "set": {"v": 9}}, {"op": "get", "table": "acc", "key": {"id": 30}}]', '[]') -> 'succeeded'), 'true' ]);
 is($c->same_everywhere("SELECT v, (SELECT id FROM amount) FROM acc WHERE id = 1", 'what functions did'), '9|1.00', 'and the key is as it was');
-for (
-	[ q(SELECT paxos_delete_if('acc', '{"id": 1}', '{}')), qr/cannot delete rows of table "acc"/ ],
-	[ q(SELECT paxos_cas('acc', '{"id": 1}', '{"v": 9}', NULL)), qr/cannot delete rows of table "acc"/ ],
-	[ q(SELECT paxos_cas('acc', '{"id": 1}', '{"v": 9}', '{"code": "x"}')), qr/cannot change column "code" of table "acc"/ ],
-	[ q(SELECT paxos_update_if('acc', '{"id": 1}', '{"v": 1, "code": "x"}', '{}')), qr/cannot change column "code" of table "acc"/ ],
-	[ q(SELECT paxos_upsert('acc', '{"id": 1, "code": "c1"}')), qr/cannot change column "code" of table "acc"/ ],
-	[ q(SELECT paxos_txn('[]', '[]', '[{"op": "delete", "table": "acc", "key": {"id": 1}}]')), qr/cannot delete rows of table "acc"/ ],
-	[ q(SELECT paxos_upsert('made', '{"id": 1, "a": 1}')), qr/foreign keys/ ],
-	[ q(SELECT paxos_upsert('ord', '{"id": 1, "acc": 1}')), qr/foreign keys/ ])
+
+# What can concern a child is a transaction.
+$n2->sql(q(INSERT INTO ord VALUES (-1, 30); INSERT INTO tag VALUES (-1, 'c30')));
+$n2->fails("SELECT $_", '23503', qr/foreign key/, "the key is checked: $_")
+  for q(paxos_delete_if('acc', '{"id": 30}', '{}')), q(paxos_cas('acc', '{"id": 30}', '{}', NULL)),
+  q(paxos_txn('[]', '[{"op": "delete", "table": "acc", "key": {"id": 30}}]')), q(paxos_upsert('ord', '{"id": -2, "acc": 999}'));
+for ([ x => q(paxos_update_if('acc', '{"id": 30}', '{"code": "x"}', '{}')) ], [ c30 => q(paxos_upsert('acc', '{"id": 30, "code": "c30"}')) ])
 {
-	$n2->fails($_->[0], '0A000', $_->[1], "refused: $_->[0]");
+	is($n2->sql("SELECT FROM $_->[1]; SELECT code FROM tag WHERE id = -1") =~ s/^\n//r, $_->[0], "the child follows: $_->[1]");
 }
+$n2->sql('DELETE FROM ord WHERE id = -1; DELETE FROM tag WHERE id = -1');
 
 # ---- a change of the parent meets who depends on it ---------------------------------------
 
