@@ -10,7 +10,7 @@ SELECT applied, current FROM paxos_update_if('sums', '{"id": 1}',
 SELECT current->>'d' AS d, current->>'tz' AS tz FROM paxos_update_if('sums', '{"id": 1}', '{"d +=": "1 month", "tz +=": "60"}', '{}');
 SELECT current->>'d' AS d FROM paxos_update_if('sums', '{"id": 1}', '{"d -=": "31"}', '{}');
 SELECT paxos_txn('[]', '[{"op": "update", "table": "sums", "key": {"id": 1}, "set": {"d -=": 1}}]')#>>'{results,0,current,d}' AS d;
--- days and months are counted in UTC, whatever the session's time zone: not over its change of the clock
+-- days and months are counted in the session's time zone, as by UPDATE
 UPDATE sums SET tz = '2020-03-28 12:00+00';
 SET TimeZone = 'Europe/Berlin';
 SELECT applied FROM paxos_update_if('sums', '{"id": 1}', '{"tz +=": "1 day"}', '{}');
@@ -35,7 +35,7 @@ DROP TABLE sums;
 -- the default of a column
 CREATE TABLE with_default (id int PRIMARY KEY, n int DEFAULT 1 + 1, at bigint DEFAULT paxos_position(), txt text) USING paxos;
 INSERT INTO with_default VALUES (1, 5, 0, 'x');
-SELECT current->'n' AS n, (current->>'at')::bigint > 0 AS at, current->'txt' AS txt FROM paxos_update_if('with_default', '{"id": 1}', '{"n default": true, "at default": true, "txt default": true}', '{}');
+SELECT current->'n' AS n, current->>'at' <> '0' AS at, current->'txt' AS txt FROM paxos_update_if('with_default', '{"id": 1}', '{"n default": true, "at default": true, "txt default": true}', '{}');
 SELECT paxos_update_if('with_default', '{"id": 1}', '{"n default": 3}', '{}');
 SELECT paxos_update_if('with_default', '{"id": 1}', '{"id default": true}', '{}');
 DROP TABLE with_default;

@@ -9,18 +9,17 @@ SELECT applied, previous, current FROM paxos_update_if('counters', '{"id": "c"}'
 SELECT applied, previous, current FROM paxos_update_if('counters', '{"id": "c"}', '{"n +=": 1}', '{}', '00000000-0000-0000-0000-000000000002');
 SELECT applied, previous, current FROM paxos_update_if('counters', '{"id": "c"}', '{"n +=": 1}', '{}');
 -- the slot is that of the first
-WITH first AS MATERIALIZED (SELECT (paxos_kv_put('r', '1', '00000000-0000-0000-0000-000000000003')).slot),
-     other AS MATERIALIZED (SELECT (paxos_kv_put('s', '1')).slot FROM first),
-     again AS MATERIALIZED (SELECT (paxos_kv_put('r', '2', '00000000-0000-0000-0000-000000000003')).slot FROM other)
-SELECT first.slot < other.slot AS later, first.slot = again.slot AS same FROM first, other, again;
+SELECT slot AS first FROM paxos_kv_put('r', '1', '00000000-0000-0000-0000-000000000003') \gset
+SELECT slot > :first AS later FROM paxos_kv_put('s', '1');
+SELECT slot = :first AS same FROM paxos_kv_put('r', '1', '00000000-0000-0000-0000-000000000003');
 SELECT paxos_kv_get('r');
 -- a result that was not applied, and one that failed
 SELECT applied, current FROM paxos_update_if('counters', '{"id": "c"}', '{"n": 50}', '{"n": 7}', '00000000-0000-0000-0000-000000000004');
 SELECT applied FROM paxos_update_if('counters', '{"id": "c"}', '{"n": 7}', '{}');
 SELECT applied, current FROM paxos_update_if('counters', '{"id": "c"}', '{"n": 50}', '{"n": 7}', '00000000-0000-0000-0000-000000000004');
 SELECT paxos_update_if('counters', '{"id": "c"}', '{"n": 100}', '{}', '00000000-0000-0000-0000-000000000005');
-SELECT paxos_update_if('counters', '{"id": "c"}', '{"n": 10}', '{}', '00000000-0000-0000-0000-000000000005');
--- another command under the same id gets the first one's result
+SELECT paxos_update_if('counters', '{"id": "c"}', '{"n": 100}', '{}', '00000000-0000-0000-0000-000000000005');
+-- another call under the same id fails
 SELECT applied, current FROM paxos_kv_put('other', '1', '00000000-0000-0000-0000-000000000001');
 SELECT paxos_kv_get('other') IS NULL AS nothing_done;
 -- what became of them

@@ -45,7 +45,7 @@ END $$;
 CREATE FUNCTION put(k text) RETURNS boolean LANGUAGE sql AS $$ SELECT applied FROM paxos_kv_put(k, '3') $$;
 SELECT put('a');
 DROP FUNCTION put;
--- reads go in a transaction, but not under its snapshot
+-- reads go in a transaction, but none waits under its snapshot
 BEGIN;
 SELECT paxos_barrier() > 0 AS reached;
 SELECT paxos_kv_get('a');

@@ -233,9 +233,9 @@ fits_integer(Oid type, const char *text)
 	return errno == 0 && *end == '\0' && n <= most && n >= -most - 1;
 }
 
-/* Does the column's length or precision leave the value as it is? */
+/* Does the column's length or precision leave the value as it is?  If so, it gets the stored form. */
 static bool
-fits_typmod(PaxosApiColumn *c, char *text, Datum value)
+fits_typmod(PaxosApiColumn *c, char *text, Datum *value)
 {
 	Datum stored;
 
@@ -243,9 +243,12 @@ fits_typmod(PaxosApiColumn *c, char *text, Datum value)
 		stored = InputFunctionCall(&c->input, text, c->ioparam, c->typmod);
 	else if (!paxos_api_try_input(c->type, c->typmod, text, &stored))
 		return false;
-	return c->comparable &&
-		   DatumGetInt32(FunctionCall2Coll(&lookup_type_cache(c->type, TYPECACHE_CMP_PROC_FINFO)->cmp_proc_finfo,
-										   c->collation, stored, value)) == 0;
+	if (!c->comparable ||
+		DatumGetInt32(FunctionCall2Coll(&lookup_type_cache(c->type, TYPECACHE_CMP_PROC_FINFO)->cmp_proc_finfo,
+										c->collation, stored, *value)) != 0)
+		return false;
+	*value = stored;
+	return true;
 }
 
 /*
@@ -270,7 +273,7 @@ put_operand(PaxosColumn *out, PaxosApiColumn *c, char *text, bool number, bool a
 		return (float8) (float4) exact == exact ? InvalidOid : FLOAT8OID;
 	}
 	value = InputFunctionCall(&c->input, text, c->ioparam, -1);
-	if (c->typmod >= 0 && !fits_typmod(c, text, value))
+	if (c->typmod >= 0 && !fits_typmod(c, text, &value))
 	{
 		paxos_api_put_text(out, c, paxos_fixed_output(&c->output, value));
 		return c->type;

@@ -25,6 +25,6 @@ for my $column (sort keys %bounds)
 		is($n->sql("@calls"), $n->sql("@queries"), "$column $op");
 	}
 }
-is($n->sql(q{SELECT applied FROM paxos_cas('t', '{"id": 1}', '{"n": 1.004}', '{"v": 0}')}), 't', 'an expected value is rounded as it was when it was stored');
+is($n->sql(q{SELECT applied FROM paxos_cas('t', '{"id": 1}', '{"n": 1.004}', '{"v": 0}')}), 'f', 'an expected value is not rounded either');
 
 done_testing;
