@@ -40,11 +40,15 @@ SELECT id = 'job-' || n::bigint AS same, s FROM job ORDER BY s;
 INSERT INTO job (s) VALUES (paxos_position());
 
 -- the functions: defaults
-SELECT applied, (current ->> 'id')::bigint / 65536 = slot AS of_slot FROM paxos_insert_if_not_exists('event', '{"what": "by a function"}');
-SELECT applied, (current ->> 'changed')::bigint / 65536 = slot AS of_slot FROM paxos_upsert('pair', '{"key": "f", "v": 1}');
-SELECT applied, (current ->> 'created')::bigint / 65536 = slot AS of_slot FROM paxos_cas('pair', '{"key": "g"}', NULL, '{"v": 1}');
-SELECT (r #>> '{results,1,current,id}')::bigint - (r #>> '{results,0,current,id}')::bigint AS next FROM paxos_txn('[]',
-    '[{"op": "insert", "table": "event", "row": {"what": "first"}}, {"op": "insert", "table": "event", "row": {"what": "second"}}]') r;
+SELECT current ->> 'id' AS at, slot FROM paxos_insert_if_not_exists('event', '{"what": "by a function"}') \gset
+SELECT :at / 65536 = :slot AS of_slot;
+SELECT current ->> 'changed' AS at, slot FROM paxos_upsert('pair', '{"key": "f", "v": 1}') \gset
+SELECT :at / 65536 = :slot AS of_slot;
+SELECT current ->> 'created' AS at, slot FROM paxos_cas('pair', '{"key": "g"}', NULL, '{"v": 1}') \gset
+SELECT :at / 65536 = :slot AS of_slot;
+SELECT r #>> '{results,0,current,id}' AS first, r #>> '{results,1,current,id}' AS second FROM paxos_txn('[]',
+    '[{"op": "insert", "table": "event", "row": {"what": "first"}}, {"op": "insert", "table": "event", "row": {"what": "second"}}]') r \gset
+SELECT :second - :first AS next;
 
 -- where it cannot be known
 SELECT paxos_position();

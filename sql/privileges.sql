@@ -66,7 +66,7 @@ SET ROLE regress_paxos_user;
 SELECT applied, previous, current FROM paxos_update_if('vault', '{"id": 1}', '{"amount": 15}', '{}', '22222222-0000-0000-0000-000000000001');
 SELECT outcome, applied, previous, current FROM paxos_outcome('22222222-0000-0000-0000-000000000001');
 RESET ROLE;
--- also when it is asked for through a table the caller may read
+-- nor can it be asked for through a table that the caller may read
 GRANT ALL ON paxos.kv TO regress_paxos_user;
 SET ROLE regress_paxos_user;
 SELECT applied, previous, current FROM paxos_kv_put('mine', '1', '22222222-0000-0000-0000-000000000001');

@@ -64,9 +64,10 @@ SELECT paxos_txn('[]',
 SELECT paxos_txn('[]',
     '[{"op": "insert", "table": "purse", "row": {"id": 4, "balance": 4}},
       {"op": "insert", "table": "purse", "row": {"id": 1, "balance": 4}}]');
-SELECT told(paxos_txn('[]', '[{"op": "update", "table": "purse", "key": {"id": 1}, "set": {"balance": -1}}]', '[]',
-    '44444444-0000-0000-0000-000000000001'));
-SELECT told(paxos_txn('[]', '[]', '[]', '44444444-0000-0000-0000-000000000001'));
+SELECT paxos_txn('[]', '[{"op": "update", "table": "purse", "key": {"id": 1}, "set": {"balance": -1}}]', '[]',
+    '44444444-0000-0000-0000-000000000001');
+SELECT paxos_txn('[]', '[{"op": "update", "table": "purse", "key": {"id": 1}, "set": {"balance": -1}}]', '[]',
+    '44444444-0000-0000-0000-000000000001');
 TABLE purse ORDER BY id;
 SELECT count(*) FROM moves;
 
@@ -138,7 +139,9 @@ SELECT paxos_txn('[]', '[{"op": "upsert", "table": "purse", "row": {"id": 1, "ba
 -- rows, and what an error quotes of them, are not for everybody
 SELECT told(paxos_txn('[]', '[{"op": "insert", "table": "purse", "row": {"id": 7, "balance": 1}}]'));
 SELECT paxos_txn('[]', '[{"op": "insert", "table": "purse", "row": {"id": 7, "balance": 1}}]');
-SELECT told(paxos_txn('[]', '[]', '[]', '44444444-0000-0000-0000-000000000002'));
+SELECT told(paxos_txn('[{"table": "purse", "key": {"id": 2}, "where": {"balance": 65}}]',
+    '[{"op": "update", "table": "purse", "key": {"id": 2}, "set": {"balance +=": 1}}]', '[]',
+    '44444444-0000-0000-0000-000000000002'));
 RESET ROLE;
 SELECT paxos_txn('[]', '[{"op": "insert", "table": "purse", "row": {"id": 7, "balance": 1}}]');
 DROP FUNCTION told(jsonb);

@@ -61,8 +61,8 @@ SELECT paxos_update_if('kinds', '{"id": 1}', '{"d": "2020-13-01"}', '{}');
 SELECT paxos_update_if('kinds', '{"id": 1}', '{"d -=": "2020-01-01"}', '{}');
 SELECT paxos_update_if('kinds', '{"id": 1}', '{"t": {"a": 1}}', '{}');
 SELECT paxos_update_if('kinds', '{"id": 1}', '{"ia": [1, {"a": 1}]}', '{}');
-SELECT paxos_update_if('kinds', '{"id": 1}', '{"b": false}', '{"j": {}}');
-SELECT paxos_update_if('kinds', '{"id": 1}', '{"b": false}', '{"p": "(1,2)"}');
+SELECT paxos_update_if('kinds', '{"id": 1}', '{"b": false}', '{"j <": {}}');
+SELECT paxos_update_if('kinds', '{"id": 1}', '{"b": false}', '{"p <": "(1,2)"}');
 SELECT b, i2, vc FROM kinds;
 \set VERBOSITY default
 

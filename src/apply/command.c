@@ -242,10 +242,11 @@ execute_in_subtransaction(const PaxosCommandCall *call, PaxosCommandResult *resu
 		if (paxos_command_handlers[command->kind].check_failure != NULL)
 			paxos_command_handlers[command->kind].check_failure(call);
 		paxos_result_of_error(edata,
-						command->kind == PAXOS_COMMAND_KEYED  ? command->u.keyed.table_id
-						: command->kind == PAXOS_COMMAND_LIST ? command->u.list.ops[0].table_id
-															  : 0,
-						result);
+							  command->kind == PAXOS_COMMAND_KEYED ? command->u.keyed.table_id
+							  : command->kind == PAXOS_COMMAND_LIST
+								  ? command->u.list.ops[0].table_id
+								  : 0,
+							  result);
 		if (paxos_execution.blocker != 0)
 			paxos_pins_result(paxos_execution.blocker, result);
 	}

@@ -597,7 +597,8 @@ paxos_command_encode(const PaxosCommand *command, Size *len)
 	paxos_put_uint(&buf,
 				   (command->has_request_id ? HEADER_REQUEST_ID : 0) |
 					   (has_lease ? HEADER_LEASE : 0) | (is_fragment ? HEADER_FRAGMENT : 0) |
-					   (has_as_of ? HEADER_AS_OF : 0) | (after != 0 ? HEADER_AFTER : 0) | (has_call ? HEADER_CALL : 0),
+					   (has_as_of ? HEADER_AS_OF : 0) | (after != 0 ? HEADER_AFTER : 0) |
+					   (has_call ? HEADER_CALL : 0),
 				   1);
 	if (command->has_request_id)
 	{

@@ -579,8 +579,8 @@ typedef struct PaxosCommand
 	pg_uuid_t request_id;
 	uint64 request_retention_us; /* in log time, from the origin's setting */
 	uint64 call; /* unless 0, from version 7 on: a digest of the call that has the request id */
-	struct PaxosCommandResult *failure; /* with that, or NULL: the result, instead of an execution */
-	int64 lease;                 /* unless 0: no effect if this row of paxos.session has ended */
+	struct PaxosCommandResult *failure; /* with that, or NULL: the result; nothing is executed */
+	int64 lease;   /* unless 0: no effect if this row of paxos.session has ended */
 	px_slot as_of; /* unless 0, from version 6 on: no effect if the origin has missed DDL since */
 	uint64 after; /* when decoded, unless 0: a stamp of the root's log that must be applied first */
 	union

@@ -89,13 +89,13 @@ paxos_result_encode(const PaxosCommandResult *result, Size *len)
 
 	initStringInfo(&buf);
 	paxos_put_uint(&buf, RESULT_VERSION, 1);
-	paxos_put_uint(&buf,
-				   (result->failed ? RESULT_FAILED : 0) | (result->applied ? RESULT_APPLIED : 0) |
-					   (result->existed ? RESULT_EXISTED : 0) |
-					   (result->replayed ? RESULT_REPLAYED : 0) |
-					   (result->call != 0 ? RESULT_CALL : 0) | (result->n_parts > 0 ? RESULT_PARTS : 0) |
-					   (result->n_parts > 0 && result->parts[0].table_id != 0 ? RESULT_TABLES : 0),
-				   1);
+	paxos_put_uint(
+		&buf,
+		(result->failed ? RESULT_FAILED : 0) | (result->applied ? RESULT_APPLIED : 0) |
+			(result->existed ? RESULT_EXISTED : 0) | (result->replayed ? RESULT_REPLAYED : 0) |
+			(result->call != 0 ? RESULT_CALL : 0) | (result->n_parts > 0 ? RESULT_PARTS : 0) |
+			(result->n_parts > 0 && result->parts[0].table_id != 0 ? RESULT_TABLES : 0),
+		1);
 	paxos_put_uint(&buf, result->decided_at, 8);
 	paxos_put_uint(&buf, (uint64) result->table_id, 8);
 	if (result->call != 0)

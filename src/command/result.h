@@ -36,7 +36,7 @@ typedef struct PaxosCommandResult
 	int n_parts;        /* of the list that ran: one for each operation */
 	PaxosResultPart *parts;
 	uint64 call;   /* as in the command that had the request id */
-	uint64 reader; /* with that, or 0: a digest of the name of a role whose policies have shown the rows */
+	uint64 reader; /* with that, or 0: the role whose policies have shown the rows, as a digest */
 	/* failed: */
 	int sqlstate;  /* ERRCODE_... */
 	char *message; /* the rest may be NULL */
@@ -53,7 +53,8 @@ typedef struct PaxosCommandResult
 extern char *paxos_result_encode(const PaxosCommandResult *result, Size *len);
 extern bool paxos_result_decode(const char *bytes, Size len, PaxosCommandResult *result);
 
-extern void paxos_result_of_error(const ErrorData *edata, int64 table_id, PaxosCommandResult *result);
+extern void paxos_result_of_error(const ErrorData *edata, int64 table_id,
+								  PaxosCommandResult *result);
 
 /* Raise the error a failed result describes; never returns. */
 extern void paxos_result_raise(const PaxosCommandResult *result) pg_attribute_noreturn();

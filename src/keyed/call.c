@@ -153,11 +153,13 @@ static void
 check_same_call(const Run *run)
 {
 	if (run->call->result.call != 0 && run->call->result.call != run->digest)
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("request id %s was used for a different call", paxos_uuid_text(run->request_id)),
-				 errdetail("This call has had no effect."),
-				 errhint("Use a new request id for each call, and the same arguments for a retry.")));
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+			 errmsg("request id %s was used for a different call",
+					paxos_uuid_text(run->request_id)),
+			 errdetail("This call has had no effect."),
+			 errhint("Use a new request id for each call, and the same arguments for a retry.")));
 }
 
 /* Is it the call's own, as for a keyed command (apply/command.c)? */
@@ -185,7 +187,8 @@ report_failure(const Run *run, ErrorData *error)
 
 	if (run->request_id == NULL || !is_result(error))
 		ReThrowError(error);
-	paxos_result_of_error(error, has_table ? paxos_call_op(call, call->n_guards)->table->table_id : 0, &failure);
+	paxos_result_of_error(
+		error, has_table ? paxos_call_op(call, call->n_guards)->table->table_id : 0, &failure);
 	command.kind = PAXOS_COMMAND_TXN;
 	command.failure = &failure;
 	while (!paxos_call_submit(call, &command))
@@ -224,9 +227,10 @@ run_in_transaction(void *arg)
 	MemoryContext caller = MemoryContextSwitchTo(run->context);
 
 	if (run->request_id != NULL && !paxos_version_reached(PAXOS_VERSION_1_5))
-		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("a request id outside the fast path needs version 1.5 on all members"),
-						errhint("Finish the upgrade, or make the call without a request id.")));
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("a request id outside the fast path needs version 1.5 on all members"),
+				 errhint("Finish the upgrade, or make the call without a request id.")));
 
 	/* Whatever paxos.read_consistency says, a row that is not here must not pass for absent. */
 	if (call->alone || run->request_id != NULL || !IsolationUsesXactSnapshot())
@@ -284,7 +288,8 @@ paxos_call_run(PaxosCall *call)
 
 	/* An argument of EXECUTE can have written. */
 	query = paxos_alone_select();
-	call->alone = query != NULL && paxos_consists_of_call(query->plannedstmt, fcinfo->flinfo->fn_expr) &&
+	call->alone = query != NULL &&
+				  paxos_consists_of_call(query->plannedstmt, fcinfo->flinfo->fn_expr) &&
 				  !paxos_writeset_pending() && !paxos_capture_local();
 	if (!call->alone)
 		run_in_transaction(&run);

@@ -14,9 +14,9 @@
 typedef struct PaxosCallOp
 {
 	PaxosVerb verb;
-	int64 token;          /* for PAXOS_VERB_HOLDS, which has nothing else */
+	int64 token; /* for PAXOS_VERB_HOLDS, which has nothing else */
 	PaxosApiTable *table;
-	Relation rel;         /* open until the call is sent or done */
+	Relation rel; /* open until the call is sent or done */
 	PaxosChecked checked;
 	PaxosApiList key;
 	PaxosApiList row;
@@ -31,8 +31,8 @@ typedef struct PaxosCall
 	FunctionCallInfo fcinfo;
 	int request_arg;
 	void (*parse)(struct PaxosCall *call); /* adds the operations; again for each attempt */
-	bool is_txn;                           /* the result has a part for each operation, and says whether the guards held */
-	ErrorContextCallback *context;         /* or NULL */
+	bool is_txn; /* the result has a part for each operation, and says whether the guards held */
+	ErrorContextCallback *context; /* or NULL */
 
 	/* From 'parse'.  Without is_txn, the result is that of the first operation behind the guards. */
 	List *ops; /* the guards, what runs if they hold, and what runs otherwise */

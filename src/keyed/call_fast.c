@@ -14,6 +14,7 @@
 #include "utils/inval.h"
 #include "utils/rel.h"
 
+#include "base/error.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "keyed/call_fast.h"
@@ -89,7 +90,8 @@ settle_operands(PaxosCallOp *op)
 		bool has_own = op->sets.at[i].op == PAXOS_SET_ADD ? c->can_add : c->can_subtract;
 
 		if (OidIsValid(op->sets.operand[i]) &&
-			(has_own || !paxos_api_put_sum(&op->sets.at[i], paxos_api_without_domain(c), op->sets.operand[i])))
+			(has_own ||
+			 !paxos_api_put_sum(&op->sets.at[i], paxos_api_without_domain(c), op->sets.operand[i])))
 			return false;
 	}
 	return true;
@@ -164,7 +166,8 @@ paxos_call_make_command(PaxosCall *call, PaxosCommand *command)
 	command->kind = PAXOS_COMMAND_TXN;
 	txn->guards = (PaxosKeyedList){n_fences + call->n_guards, ops};
 	txn->then_ops = (PaxosKeyedList){call->n_then, ops + txn->guards.n};
-	txn->else_ops = (PaxosKeyedList){n - call->n_guards - call->n_then, txn->then_ops.ops + call->n_then};
+	txn->else_ops =
+		(PaxosKeyedList){n - call->n_guards - call->n_then, txn->then_ops.ops + call->n_then};
 	return true;
 }
 

@@ -52,7 +52,7 @@ typedef struct Statement
 typedef struct Row
 {
 	bool found;
-	bool meets;  /* the conditions */
+	bool meets; /* the conditions */
 	bool locked;
 	char *image; /* NULL if the caller may not read all columns */
 } Row;
@@ -62,7 +62,8 @@ typedef struct Row
 static char *
 name_of(Oid relid)
 {
-	return quote_qualified_identifier(get_namespace_name(get_rel_namespace(relid)), get_rel_name(relid));
+	return quote_qualified_identifier(get_namespace_name(get_rel_namespace(relid)),
+									  get_rel_name(relid));
 }
 
 /* The statement up to its table, which it calls t. */
@@ -70,7 +71,9 @@ static Statement
 begin(const PaxosCallOp *op, const char *before, bool only)
 {
 	int most = op->key.n + op->row.n + op->sets.n + op->conditions.n;
-	Statement s = {.types = palloc_array(Oid, most), .values = palloc_array(Datum, most), .nulls = palloc(most)};
+	Statement s = {.types = palloc_array(Oid, most),
+				   .values = palloc_array(Datum, most),
+				   .nulls = palloc(most)};
 
 	initStringInfo(&s.text);
 	appendStringInfo(&s.text, "%s %s%s AS t", before,
@@ -82,7 +85,8 @@ begin(const PaxosCallOp *op, const char *before, bool only)
 static Oid
 type_of(const PaxosApiList *list, int i)
 {
-	return list->operand != NULL && OidIsValid(list->operand[i]) ? list->operand[i] : list->column[i]->base;
+	return list->operand != NULL && OidIsValid(list->operand[i]) ? list->operand[i]
+																 : list->column[i]->base;
 }
 
 /* Returns what stands for the value in the text. */
@@ -94,7 +98,8 @@ add_value(Statement *s, const PaxosApiList *list, int i)
 	if (value->op == PAXOS_SET_DEFAULT)
 		return "DEFAULT";
 	s->types[s->n_params] = type_of(list, i);
-	s->values[s->n_params] = value->isnull ? (Datum) 0 : paxos_fixed_input(type_of(list, i), -1, value->text);
+	s->values[s->n_params] =
+		value->isnull ? (Datum) 0 : paxos_fixed_input(type_of(list, i), -1, value->text);
 	s->nulls[s->n_params] = value->isnull ? 'n' : ' ';
 	return psprintf("$%d", ++s->n_params);
 }
@@ -107,23 +112,30 @@ append_comparison(StringInfo out, Statement *s, const PaxosApiList *list, int i)
 	{
 		const char *name;
 		StrategyNumber strategy;
-	} operators[] = {[PAXOS_VALUE_GIVEN] = {"=", BTEqualStrategyNumber}, [PAXOS_COND_EQ] = {"=", BTEqualStrategyNumber},
-		[PAXOS_COND_NE] = {"=", BTEqualStrategyNumber}, [PAXOS_COND_LT] = {"<", BTLessStrategyNumber},
-		[PAXOS_COND_LE] = {"<=", BTLessEqualStrategyNumber}, [PAXOS_COND_GT] = {">", BTGreaterStrategyNumber},
-		[PAXOS_COND_GE] = {">=", BTGreaterEqualStrategyNumber}};
+	} operators[] = {[PAXOS_VALUE_GIVEN] = {"=", BTEqualStrategyNumber},
+					 [PAXOS_COND_EQ] = {"=", BTEqualStrategyNumber},
+					 [PAXOS_COND_NE] = {"=", BTEqualStrategyNumber},
+					 [PAXOS_COND_LT] = {"<", BTLessStrategyNumber},
+					 [PAXOS_COND_LE] = {"<=", BTLessEqualStrategyNumber},
+					 [PAXOS_COND_GT] = {">", BTGreaterStrategyNumber},
+					 [PAXOS_COND_GE] = {">=", BTGreaterEqualStrategyNumber}};
 	const PaxosApiColumn *c = list->column[i];
 	uint8 op = list->at[i].op;
 	char *column = psprintf("t.%s", quote_identifier(c->name));
 
-	appendStringInfoString(out, op == PAXOS_COND_NE || op == PAXOS_COND_JSON_NE ? "true IS DISTINCT FROM (" : "(");
+	appendStringInfoString(
+		out, op == PAXOS_COND_NE || op == PAXOS_COND_JSON_NE ? "true IS DISTINCT FROM (" : "(");
 	if (op == PAXOS_COND_JSON_EQ || op == PAXOS_COND_JSON_NE)
-		appendStringInfo(out, "coalesce(pg_catalog.to_jsonb(%s), 'null') OPERATOR(pg_catalog.=) coalesce(pg_catalog.to_jsonb(%s), 'null')",
-						 column, add_value(s, list, i));
+		appendStringInfo(
+			out,
+			"coalesce(pg_catalog.to_jsonb(%s), 'null') OPERATOR(pg_catalog.=) coalesce(pg_catalog.to_jsonb(%s), 'null')",
+			column, add_value(s, list, i));
 	else if (list->at[i].isnull)
 		appendStringInfo(out, "%s IS NOT DISTINCT FROM NULL%s", column,
 						 op == PAXOS_COND_EQ || op == PAXOS_COND_NE ? "" : " AND false");
 	else if (type_of(list, i) != c->base)
-		appendStringInfo(out, "%s OPERATOR(pg_catalog.%s) %s", column, operators[op].name, add_value(s, list, i));
+		appendStringInfo(out, "%s OPERATOR(pg_catalog.%s) %s", column, operators[op].name,
+						 add_value(s, list, i));
 	else
 	{
 		TypeCacheEntry *type = lookup_type_cache(c->base, TYPECACHE_BTREE_OPFAMILY);
@@ -132,7 +144,9 @@ append_comparison(StringInfo out, Statement *s, const PaxosApiList *list, int i)
 		if (c->type != c->base && type_is_enum(c->base))
 			column = psprintf("%s::%s", column, format_type_be_qualified(c->base));
 		generate_operator_clause(out, column, c->type,
-								 get_opfamily_member(type->btree_opf, type->btree_opintype, type->btree_opintype, (int16) operators[op].strategy),
+								 get_opfamily_member(type->btree_opf, type->btree_opintype,
+													 type->btree_opintype,
+													 (int16) operators[op].strategy),
 								 add_value(s, list, i), c->base);
 	}
 	appendStringInfoChar(out, ')');
@@ -164,7 +178,8 @@ append_sets(Statement *s, const PaxosApiList *sets)
 
 		appendStringInfo(&s->text, "%s %s = ", i > 0 ? "," : " SET", column);
 		if (op == PAXOS_SET_ADD || op == PAXOS_SET_SUBTRACT)
-			appendStringInfo(&s->text, "t.%s OPERATOR(pg_catalog.%s) ", column, op == PAXOS_SET_ADD ? "+" : "-");
+			appendStringInfo(&s->text, "t.%s OPERATOR(pg_catalog.%s) ", column,
+							 op == PAXOS_SET_ADD ? "+" : "-");
 		appendStringInfoString(&s->text, add_value(s, sets, i));
 	}
 }
@@ -198,7 +213,8 @@ static void
 execute(const Statement *s)
 {
 	MemoryContext caller = CurrentMemoryContext;
-	int rc = SPI_execute_with_args(s->text.data, s->n_params, s->types, s->values, s->nulls, false, 0);
+	int rc =
+		SPI_execute_with_args(s->text.data, s->n_params, s->types, s->values, s->nulls, false, 0);
 
 	if (rc < 0)
 		elog(ERROR, "could not execute \"%s\": %s", s->text.data, SPI_result_code_string(rc));
@@ -222,7 +238,8 @@ run(const PaxosCallOp *op, const Statement *s)
 
 		row.image = isnull ? NULL : image_of(op, value);
 		if (result->tupdesc->natts > 1)
-			row.meets = DatumGetBool(SPI_getbinval(result->vals[0], result->tupdesc, 2, &isnull)) && !isnull;
+			row.meets = DatumGetBool(SPI_getbinval(result->vals[0], result->tupdesc, 2, &isnull)) &&
+						!isnull;
 	}
 	SPI_freetuptable(result);
 	return row;
@@ -261,7 +278,8 @@ static bool
 has_any_privilege(const PaxosCallOp *op, AclMode mode)
 {
 	return pg_class_aclcheck(op->table->relid, GetUserId(), mode) == ACLCHECK_OK ||
-		   pg_attribute_aclcheck_all(op->table->relid, GetUserId(), mode, ACLMASK_ANY) == ACLCHECK_OK;
+		   pg_attribute_aclcheck_all(op->table->relid, GetUserId(), mode, ACLMASK_ANY) ==
+			   ACLCHECK_OK;
 }
 
 static bool
@@ -271,7 +289,8 @@ reads_key(const PaxosCallOp *op)
 		return true;
 	for (int i = 0; i < op->table->n_key; i++)
 	{
-		if (pg_attribute_aclcheck(op->table->relid, op->table->key[i]->attnum, GetUserId(), ACL_SELECT) != ACLCHECK_OK)
+		if (pg_attribute_aclcheck(op->table->relid, op->table->key[i]->attnum, GetUserId(),
+								  ACL_SELECT) != ACLCHECK_OK)
 			return false;
 	}
 	return true;
@@ -311,7 +330,8 @@ find_key_of_new_row(PaxosCallOp *op)
 
 		if (given != NULL)
 			value = *given;
-		else if (!c->generated && !contain_volatile_functions(build_column_default(op->rel, c->attnum)))
+		else if (!c->generated &&
+				 !contain_volatile_functions(build_column_default(op->rel, c->attnum)))
 			paxos_api_put_default(&value, op->table, c);
 		if (value.isnull)
 			return;
@@ -331,7 +351,8 @@ append_on_conflict(Statement *s, const PaxosCallOp *op, bool updates)
 		/* Naming the key requires SELECT on it. */
 		appendStringInfoString(&s->text, " ON CONFLICT");
 		if (reads_key(op) || list_length(RelationGetIndexList(op->rel)) > 1)
-			appendStringInfo(&s->text, " ON CONSTRAINT %s", quote_identifier(RelationGetRelationName(index)));
+			appendStringInfo(&s->text, " ON CONSTRAINT %s",
+							 quote_identifier(RelationGetRelationName(index)));
 		appendStringInfoString(&s->text, updates ? " DO UPDATE" : " DO NOTHING");
 		if (updates)
 			append_sets(s, &op->sets);
@@ -345,7 +366,8 @@ insert_row(const PaxosCallOp *op, bool updates)
 	Statement s = begin(op, "INSERT INTO", false);
 
 	for (int i = 0; i < op->row.n; i++)
-		appendStringInfo(&s.text, "%s%s", i > 0 ? ", " : " (", quote_identifier(op->row.column[i]->name));
+		appendStringInfo(&s.text, "%s%s", i > 0 ? ", " : " (",
+						 quote_identifier(op->row.column[i]->name));
 	for (int i = 0; i < op->row.n; i++)
 		appendStringInfo(&s.text, "%s%s", i > 0 ? ", " : ") VALUES (", add_value(&s, &op->row, i));
 	appendStringInfoString(&s.text, op->row.n > 0 ? ")" : " DEFAULT VALUES");
@@ -368,7 +390,8 @@ change_row(const PaxosCallOp *op)
 static bool
 was_overtaken(const PaxosCallOp *op, px_slot since)
 {
-	return !IsolationUsesXactSnapshot() && op->key.n > 0 && reads_key(op) && paxos_unlocked_has_changed(op, since);
+	return !IsolationUsesXactSnapshot() && op->key.n > 0 && reads_key(op) &&
+		   paxos_unlocked_has_changed(op, since);
 }
 
 /* For a row that the caller has not found.  Returns false if another transaction has inserted it since. */
@@ -448,7 +471,8 @@ compare_rows(const ListCell *left, const ListCell *right)
 {
 	const PaxosCallOp *a = lfirst(left);
 	const PaxosCallOp *b = lfirst(right);
-	int order = (a->table->table_id > b->table->table_id) - (a->table->table_id < b->table->table_id);
+	int order =
+		(a->table->table_id > b->table->table_id) - (a->table->table_id < b->table->table_id);
 
 	for (int i = 0; order == 0 && i < a->key.n; i++)
 		order = strcmp(a->key.at[i].text, b->key.at[i].text);
@@ -472,7 +496,8 @@ lock_rows(const PaxosCall *call)
 	{
 		if (foreach_current_index(lc) > 0 && compare_rows(lc - 1, lc) == 0)
 			continue;
-		if (!look(lfirst(lc), true).found && has_any_privilege(lfirst(lc), ACL_INSERT) && !has_policies(lfirst(lc)))
+		if (!look(lfirst(lc), true).found && has_any_privilege(lfirst(lc), ACL_INSERT) &&
+			!has_policies(lfirst(lc)))
 		{
 			paxos_unlocked_reserve(lfirst(lc));
 			(void) look(lfirst(lc), true);
@@ -540,7 +565,7 @@ keep_unlocked(const PaxosCall *call, const List *unlocked, px_slot since)
 {
 	bool has_changed = has_written(call);
 	bool is_single = list_length(call->ops) == 1 && !IsolationUsesXactSnapshot() &&
-		(!call->alone || call->fcinfo->args[call->request_arg].isnull);
+					 (!call->alone || call->fcinfo->args[call->request_arg].isnull);
 	ListCell *lc;
 
 	if (is_single || (!has_changed && IsTransactionBlock()))
@@ -548,9 +573,10 @@ keep_unlocked(const PaxosCall *call, const List *unlocked, px_slot since)
 	foreach (lc, unlocked)
 	{
 		if (paxos_unlocked_has_changed(lfirst(lc), since))
-			ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-							errmsg("could not serialize access due to a concurrent change of the row"),
-							errhint("The transaction might succeed if retried.")));
+			ereport(ERROR,
+					(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+					 errmsg("could not serialize access due to a concurrent change of the row"),
+					 errhint("The transaction might succeed if retried.")));
 		if (has_changed || call->alone)
 			paxos_unlocked_rely_on(lfirst(lc), since);
 	}
@@ -584,8 +610,12 @@ paxos_call_execute(PaxosCall *call)
 	{
 		PaxosResultPart *part = call->result.parts;
 
-		call->result = (PaxosCommandResult){.applied = part->applied, .existed = part->existed, .table_id = part->table_id,
-			.previous = part->previous, .current = part->current, .reader = call->result.reader};
+		call->result = (PaxosCommandResult){.applied = part->applied,
+											.existed = part->existed,
+											.table_id = part->table_id,
+											.previous = part->previous,
+											.current = part->current,
+											.reader = call->result.reader};
 	}
 }
 
@@ -593,17 +623,20 @@ Jsonb *
 paxos_call_select_value(Oid relid, text *key)
 {
 	MemoryContext caller = CurrentMemoryContext;
-	Statement s = {.n_params = 1, .types = &(Oid){TEXTOID}, .values = &(Datum){PointerGetDatum(key)}};
+	Statement s = {
+		.n_params = 1, .types = &(Oid){TEXTOID}, .values = &(Datum){PointerGetDatum(key)}};
 	Jsonb *value = NULL;
 	bool isnull;
 
 	initStringInfo(&s.text);
-	appendStringInfo(&s.text, "SELECT value FROM %s WHERE key OPERATOR(pg_catalog.=) $1", name_of(relid));
+	appendStringInfo(&s.text, "SELECT value FROM %s WHERE key OPERATOR(pg_catalog.=) $1",
+					 name_of(relid));
 	SPI_connect();
 	MemoryContextSwitchTo(caller);
 	execute(&s);
 	if (SPI_processed > 0)
-		value = DatumGetJsonbPCopy(SPI_getbinval(SPI_tuptable->vals[0], SPI_tuptable->tupdesc, 1, &isnull));
+		value = DatumGetJsonbPCopy(
+			SPI_getbinval(SPI_tuptable->vals[0], SPI_tuptable->tupdesc, 1, &isnull));
 	SPI_finish();
 	return value;
 }

@@ -258,7 +258,8 @@ paxos_api_open(Oid relid, Relation *rel)
 		retire(e->table->context);
 	e->table = NULL;
 
-	if ((r->rd_rel->relkind != RELKIND_RELATION && r->rd_rel->relkind != RELKIND_PARTITIONED_TABLE) ||
+	if ((r->rd_rel->relkind != RELKIND_RELATION &&
+		 r->rd_rel->relkind != RELKIND_PARTITIONED_TABLE) ||
 		!paxos_is_consensus_table(relid))
 		ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
 						errmsg("\"%s\" is not a consensus table", RelationGetRelationName(r)),
@@ -365,7 +366,8 @@ paxos_api_add(PaxosApiList *list, PaxosApiColumn *c, uint8 op, char *text)
 	int n = list->n++;
 
 	list->at = n == 0 ? palloc_object(PaxosColumn) : repalloc_array(list->at, PaxosColumn, n + 1);
-	list->column = n == 0 ? palloc_object(PaxosApiColumn *) : repalloc_array(list->column, PaxosApiColumn *, n + 1);
+	list->column = n == 0 ? palloc_object(PaxosApiColumn *)
+						  : repalloc_array(list->column, PaxosApiColumn *, n + 1);
 	paxos_api_put_text(&list->at[n], c, text);
 	list->at[n].op = op;
 	list->column[n] = c;

@@ -64,7 +64,8 @@ typedef struct PaxosApiList
 	int n;
 	PaxosColumn *at;
 	PaxosApiColumn **column; /* of each */
-	Oid *operand; /* NULL, or for each: the type of a value that the column cannot hold, or InvalidOid */
+	Oid *
+		operand; /* NULL, or for each: the type of a value that the column cannot hold, or InvalidOid */
 } PaxosApiList;
 
 /* What else a list can say.  Commands have other ways to say it (keyed/call.c). */

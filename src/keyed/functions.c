@@ -169,7 +169,8 @@ paxos_api_image(const char *json, bool visible, Datum *value, bool *isnull)
 static Datum
 run(FunctionCallInfo fcinfo, const char *function, int request_arg, void (*parse)(PaxosCall *))
 {
-	PaxosCall call = {.function = function, .fcinfo = fcinfo, .request_arg = request_arg, .parse = parse};
+	PaxosCall call = {
+		.function = function, .fcinfo = fcinfo, .request_arg = request_arg, .parse = parse};
 	PaxosCommandResult *result = &call.result;
 	Oid relid;
 	bool visible;
@@ -247,7 +248,8 @@ add_sets_of_row(PaxosCallOp *op)
 		op->sets.at[op->sets.n - 1].isnull = op->row.at[i].isnull;
 	}
 	paxos_api_need_columns(op->table, &op->sets, ACL_UPDATE);
-	paxos_api_need_columns(op->table, &(PaxosApiList){op->table->n_key, NULL, op->table->key}, ACL_SELECT);
+	paxos_api_need_columns(op->table, &(PaxosApiList){op->table->n_key, NULL, op->table->key},
+						   ACL_SELECT);
 }
 
 void
@@ -292,7 +294,8 @@ parse_insert(PaxosCall *call)
 {
 	Oid relid = table_arg(call->fcinfo);
 
-	paxos_api_insert(call, PAXOS_VERB_INSERT, relid, "new_row", json_arg(call->fcinfo, 1, "new_row"));
+	paxos_api_insert(call, PAXOS_VERB_INSERT, relid, "new_row",
+					 json_arg(call->fcinfo, 1, "new_row"));
 }
 
 /* paxos_insert_if_not_exists(tbl regclass, new_row jsonb, request_id uuid) */
@@ -307,7 +310,8 @@ parse_upsert(PaxosCall *call)
 {
 	Oid relid = table_arg(call->fcinfo);
 
-	paxos_api_insert(call, PAXOS_VERB_UPSERT, relid, "new_row", json_arg(call->fcinfo, 1, "new_row"));
+	paxos_api_insert(call, PAXOS_VERB_UPSERT, relid, "new_row",
+					 json_arg(call->fcinfo, 1, "new_row"));
 }
 
 /* paxos_upsert(tbl regclass, new_row jsonb, request_id uuid) */
@@ -322,8 +326,8 @@ parse_update(PaxosCall *call)
 {
 	FunctionCallInfo fcinfo = call->fcinfo;
 
-	paxos_api_update(call, table_arg(fcinfo), json_arg(fcinfo, 1, "key"), json_arg(fcinfo, 2, "set"),
-					 "condition", json_arg(fcinfo, 3, "condition"));
+	paxos_api_update(call, table_arg(fcinfo), json_arg(fcinfo, 1, "key"),
+					 json_arg(fcinfo, 2, "set"), "condition", json_arg(fcinfo, 3, "condition"));
 }
 
 /* paxos_update_if(tbl regclass, key jsonb, set jsonb, condition jsonb, request_id uuid) */
@@ -381,8 +385,9 @@ verb_of_cas(FunctionCallInfo fcinfo, int expected_arg)
 	if (PG_ARGISNULL(expected_arg) && PG_ARGISNULL(expected_arg + 1))
 		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
 						errmsg("expected and new must not both be null")));
-	return PG_ARGISNULL(expected_arg) ? PAXOS_VERB_INSERT
-		   : PG_ARGISNULL(expected_arg + 1) ? PAXOS_VERB_DELETE : PAXOS_VERB_UPDATE;
+	return PG_ARGISNULL(expected_arg)       ? PAXOS_VERB_INSERT
+		   : PG_ARGISNULL(expected_arg + 1) ? PAXOS_VERB_DELETE
+											: PAXOS_VERB_UPDATE;
 }
 
 static void
@@ -403,7 +408,8 @@ parse_cas(PaxosCall *call)
 		paxos_api_need_table(op->table, ACL_DELETE);
 	else
 	{
-		op->sets = paxos_api_sets_from_json(op->table, "new", false, PG_GETARG_JSONB_P(3), &op->key);
+		op->sets =
+			paxos_api_sets_from_json(op->table, "new", false, PG_GETARG_JSONB_P(3), &op->key);
 		paxos_api_need_sets(op->table, &op->sets);
 	}
 }
@@ -503,7 +509,8 @@ parse_kv_cas(PaxosCall *call)
 {
 	FunctionCallInfo fcinfo = call->fcinfo;
 
-	kv_add(call, verb_of_cas(fcinfo, 1), optional_json_arg(fcinfo, 1), optional_json_arg(fcinfo, 2));
+	kv_add(call, verb_of_cas(fcinfo, 1), optional_json_arg(fcinfo, 1),
+		   optional_json_arg(fcinfo, 2));
 }
 
 /* paxos_kv_cas(key text, expected jsonb, new jsonb, request_id uuid) */
@@ -630,7 +637,8 @@ paxos_outcome(PG_FUNCTION_ARGS)
 		values[3] = Int64GetDatum((int64) result.decided_at);
 		nulls[3] = false;
 		paxos_result_restrict(&result, false);
-		visible = result.table_id != 0 && paxos_result_shows_rows(&result, paxos_table_relid(result.table_id));
+		visible = result.table_id != 0 &&
+				  paxos_result_shows_rows(&result, paxos_table_relid(result.table_id));
 
 		if (result.failed)
 		{

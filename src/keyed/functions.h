@@ -34,7 +34,8 @@ extern void paxos_api_image(const char *json, bool visible, Datum *value, bool *
  * Adds an operation from JSON to the call, and checks names, types and the caller's privileges.  'what' is the
  * word for the row or the condition in messages; a condition may be NULL.
  */
-extern void paxos_api_insert(PaxosCall *call, PaxosVerb verb, Oid relid, const char *what, Jsonb *new_row);
+extern void paxos_api_insert(PaxosCall *call, PaxosVerb verb, Oid relid, const char *what,
+							 Jsonb *new_row);
 extern void paxos_api_update(PaxosCall *call, Oid relid, Jsonb *key_json, Jsonb *set_json,
 							 const char *what, Jsonb *condition_json);
 

@@ -136,7 +136,8 @@ append_record(StringInfo out, Oid type, JsonbContainer *object)
 	appendStringInfoChar(out, ')');
 	if (n_found != JsonContainerSize(object))
 		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_COLUMN),
-						errmsg("a JSON object has a member that is not a field of type %s", format_type_be(type))));
+						errmsg("a JSON object has a member that is not a field of type %s",
+							   format_type_be(type))));
 }
 
 static void
@@ -184,8 +185,8 @@ container_text(Oid type, JsonbValue *v)
 		return json_text(v);
 	else
 		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-						errmsg("a JSON %s cannot be a value of type %s", is_array ? "array" : "object",
-							   format_type_be(type))));
+						errmsg("a JSON %s cannot be a value of type %s",
+							   is_array ? "array" : "object", format_type_be(type))));
 	return out.data;
 }
 
@@ -202,7 +203,8 @@ input_text(Oid type, JsonbValue *v)
 		case jbvNumeric:
 			return paxos_is_integer(type) || type == DATEOID
 					   ? numeric_normalize(v->val.numeric)
-					   : DatumGetCString(DirectFunctionCall1(numeric_out, NumericGetDatum(v->val.numeric)));
+					   : DatumGetCString(
+							 DirectFunctionCall1(numeric_out, NumericGetDatum(v->val.numeric)));
 		case jbvBool:
 			return pstrdup(v->val.boolean ? "true" : "false");
 		default:
@@ -243,9 +245,9 @@ fits_typmod(PaxosApiColumn *c, char *text, Datum *value)
 		stored = InputFunctionCall(&c->input, text, c->ioparam, c->typmod);
 	else if (!paxos_api_try_input(c->type, c->typmod, text, &stored))
 		return false;
-	if (!c->comparable ||
-		DatumGetInt32(FunctionCall2Coll(&lookup_type_cache(c->type, TYPECACHE_CMP_PROC_FINFO)->cmp_proc_finfo,
-										c->collation, stored, *value)) != 0)
+	if (!c->comparable || DatumGetInt32(FunctionCall2Coll(
+							  &lookup_type_cache(c->type, TYPECACHE_CMP_PROC_FINFO)->cmp_proc_finfo,
+							  c->collation, stored, *value)) != 0)
 		return false;
 	*value = stored;
 	return true;
@@ -299,20 +301,24 @@ flag_of(const PaxosApiColumn *c, const JsonbValue *v, bool is_default)
 static uint8
 condition_op(const PaxosApiColumn *c, uint8 op, bool isnull)
 {
-	bool as_json = isnull ? is_json(c->base) : !c->comparable || (c->has_json && c->base != JSONBOID);
+	bool as_json =
+		isnull ? is_json(c->base) : !c->comparable || (c->has_json && c->base != JSONBOID);
 
 	if (as_json && (op == PAXOS_COND_EQ || op == PAXOS_COND_NE))
 		return op == PAXOS_COND_EQ ? PAXOS_COND_JSON_EQ : PAXOS_COND_JSON_NE;
 	if (!c->comparable && op != PAXOS_COND_EQ && op != PAXOS_COND_NE)
-		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_FUNCTION),
-						errmsg("column \"%s\" cannot be compared: type %s has no default btree operator class",
-							   c->name, format_type_be(c->type))));
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_UNDEFINED_FUNCTION),
+			 errmsg("column \"%s\" cannot be compared: type %s has no default btree operator class",
+					c->name, format_type_be(c->type))));
 	return op;
 }
 
 /* One JSON value, validated and in canonical text.  Returns what PaxosApiList.operand says of it. */
 static Oid
-put_json(PaxosColumn *out, PaxosApiTable *t, PaxosApiColumn *c, JsonbValue *v, bool compares, uint8 op)
+put_json(PaxosColumn *out, PaxosApiTable *t, PaxosApiColumn *c, JsonbValue *v, bool compares,
+		 uint8 op)
 {
 	ColumnContext where = {t->name, c->name};
 	ErrorContextCallback callback = {error_context_stack, column_error_context, &where};
@@ -362,8 +368,9 @@ typedef struct OpName
 } OpName;
 
 static const OpName condition_ops[] = {
-	{"=", PAXOS_COND_EQ},  {"<>", PAXOS_COND_NE}, {"!=", PAXOS_COND_NE}, {"<", PAXOS_COND_LT},
-	{"<=", PAXOS_COND_LE}, {">", PAXOS_COND_GT},  {">=", PAXOS_COND_GE}, {"isnull", COND_ISNULL}, {NULL, 0}};
+	{"=", PAXOS_COND_EQ},  {"<>", PAXOS_COND_NE},   {"!=", PAXOS_COND_NE},
+	{"<", PAXOS_COND_LT},  {"<=", PAXOS_COND_LE},   {">", PAXOS_COND_GT},
+	{">=", PAXOS_COND_GE}, {"isnull", COND_ISNULL}, {NULL, 0}};
 
 static const OpName set_ops[] = {{"+=", PAXOS_SET_ADD},
 								 {"-=", PAXOS_SET_SUBTRACT},
@@ -416,7 +423,8 @@ resolve_name(PaxosApiTable *t, const char *what, const OpName *ops, uint8 plain,
 }
 
 static PaxosApiList
-columns_from_json(PaxosApiTable *t, const char *what, const OpName *ops, uint8 plain, bool compares, Jsonb *json)
+columns_from_json(PaxosApiTable *t, const char *what, const OpName *ops, uint8 plain, bool compares,
+				  Jsonb *json)
 {
 	PaxosApiList out;
 	JsonbIterator *it;
@@ -485,7 +493,8 @@ PaxosApiList
 paxos_api_sets_from_json(PaxosApiTable *t, const char *what, bool ops, Jsonb *json,
 						 const PaxosApiList *key)
 {
-	PaxosApiList all = columns_from_json(t, what, ops ? set_ops : no_ops, PAXOS_SET_ASSIGN, false, json);
+	PaxosApiList all =
+		columns_from_json(t, what, ops ? set_ops : no_ops, PAXOS_SET_ASSIGN, false, json);
 	PaxosApiList out = all;
 
 	out.n = 0;

@@ -198,8 +198,11 @@ paxos_api_put_json_null(PaxosColumn *condition, PaxosApiColumn *c)
 	Oid compare = condition->op == PAXOS_COND_JSON_EQ ? F_JSONB_EQ : F_JSONB_NE;
 
 	value->coalescetype = JSONBOID;
-	value->args = list_make2(makeVar(1, c->attnum, JSONBOID, -1, InvalidOid, 0), constant(JSONBOID, "null"));
-	paxos_api_put_text(condition, c,
-					   paxos_expr_encode((Node *) call(compare, (Expr *) value, constant(JSONBOID, "null")), value_of, NULL));
+	value->args =
+		list_make2(makeVar(1, c->attnum, JSONBOID, -1, InvalidOid, 0), constant(JSONBOID, "null"));
+	paxos_api_put_text(
+		condition, c,
+		paxos_expr_encode((Node *) call(compare, (Expr *) value, constant(JSONBOID, "null")),
+						  value_of, NULL));
 	condition->op = PAXOS_COND_EXPRESSION;
 }

@@ -398,7 +398,12 @@ may_see_all(const PaxosCall *call)
 Datum
 paxos_txn(PG_FUNCTION_ARGS)
 {
-	PaxosCall call = {.function = "paxos_txn()", .fcinfo = fcinfo, .request_arg = 3, .parse = parse_txn, .is_txn = true, .at = -1};
+	PaxosCall call = {.function = "paxos_txn()",
+					  .fcinfo = fcinfo,
+					  .request_arg = 3,
+					  .parse = parse_txn,
+					  .is_txn = true,
+					  .at = -1};
 	ErrorContextCallback callback = {.callback = place_error_context, .arg = &call};
 
 	call.context = &callback;

@@ -46,7 +46,8 @@ paxos_unlocked_since(void)
 static TupleTableSlot *
 row_of_key(const PaxosCallOp *op, Relation rel)
 {
-	TupleTableSlot *row = MakeSingleTupleTableSlot(CreateTupleDescCopy(RelationGetDescr(rel)), &TTSOpsVirtual);
+	TupleTableSlot *row =
+		MakeSingleTupleTableSlot(CreateTupleDescCopy(RelationGetDescr(rel)), &TTSOpsVirtual);
 
 	ExecStoreAllNullTuple(row);
 	for (int i = 0; i < op->key.n; i++)
@@ -78,7 +79,8 @@ static Relation
 open_home(const PaxosCallOp *op, Oid relid, TupleTableSlot **row)
 {
 	bool is_version = op->table->table_id == PAXOS_KV_VERSION_TABLE_ID;
-	Relation rel = table_open(is_version ? paxos_table_relid(PAXOS_KV_TABLE_ID) : relid, AccessShareLock);
+	Relation rel =
+		table_open(is_version ? paxos_table_relid(PAXOS_KV_TABLE_ID) : relid, AccessShareLock);
 	Relation home = NULL;
 	ListCell *lc;
 
@@ -110,7 +112,8 @@ paxos_unlocked_reserve(const PaxosCallOp *op)
 	{
 		PaxosRowLocks wanted = {paxos_lock_keys_table_id(keys), op->table->name};
 
-		paxos_row_locks_add(&wanted, paxos_lock_key(keys, 0, row), PX_LOCK_UNIQUE | PX_LOCK_NO_KEY_UPDATE);
+		paxos_row_locks_add(&wanted, paxos_lock_key(keys, 0, row),
+							PX_LOCK_UNIQUE | PX_LOCK_NO_KEY_UPDATE);
 		paxos_writeset_locks(RelationGetRelid(rel));
 		(void) paxos_row_locks_acquire(&wanted, LockWaitBlock);
 	}

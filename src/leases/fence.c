@@ -278,9 +278,10 @@ paxos_fence_check(void)
 	foreach (lc, paxos_capture_current()->tokens)
 	{
 		if (!holds(((PaxosCaptureToken *) lfirst(lc))->token, &place))
-			ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-							errmsg("could not serialize access due to the loss of a lock"),
-							errdetail("A token that paxos_txn() has compared no longer holds its lock."),
-							errhint("The transaction might succeed if retried.")));
+			ereport(ERROR,
+					(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+					 errmsg("could not serialize access due to the loss of a lock"),
+					 errdetail("A token that paxos_txn() has compared no longer holds its lock."),
+					 errhint("The transaction might succeed if retried.")));
 	}
 }

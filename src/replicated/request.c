@@ -224,7 +224,8 @@ paxos_request_remember_set(const PaxosWriteSet *set, px_slot at_slot, uint64 log
 								.request_retention_us = set->requests[i].retention_us};
 
 		set->requests[i].result->decided_at = at_slot;
-		paxos_request_remember(&command, at_slot, i, log_time_us, set->requests[i].result, requests);
+		paxos_request_remember(&command, at_slot, i, log_time_us, set->requests[i].result,
+							   requests);
 	}
 	CommandCounterIncrement();
 

@@ -53,8 +53,8 @@ extern void paxos_request_remember(const PaxosCommand *command, px_slot at_slot,
 extern void paxos_request_forget(uint64 log_time_us, PaxosRequests *requests);
 
 /* Both of these for the calls of a certified set. */
-extern void paxos_request_remember_set(const PaxosWriteSet *set, px_slot at_slot, uint64 log_time_us,
-									   PaxosRequests *requests);
+extern void paxos_request_remember_set(const PaxosWriteSet *set, px_slot at_slot,
+									   uint64 log_time_us, PaxosRequests *requests);
 
 /* Takes the locks for that, which a turn must not wait for. */
 extern void paxos_request_before_turn(const PaxosWriteSet *set);

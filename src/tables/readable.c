@@ -323,8 +323,7 @@ restrict_images(const PaxosCommandResult *result, int64 table_id, char **previou
 		return;
 
 	/* Callers ask that later, when a hidden column can have been dropped.  Our own tables lose none. */
-	if (!PaxosTableIsOwn(table_id) &&
-		!paxos_result_shows_rows(result, paxos_table_relid(table_id)))
+	if (!PaxosTableIsOwn(table_id) && !paxos_result_shows_rows(result, paxos_table_relid(table_id)))
 	{
 		*previous = *current = NULL;
 		return;

@@ -268,8 +268,8 @@ typedef struct PaxosCapture
 	int n_held;
 	int held_room;
 	PaxosCaptureHeld *held; /* tables that others do not change until it ends (replicated/held.c) */
-	List *requests; /* PaxosCaptureRequest */
-	List *tokens;   /* PaxosCaptureToken */
+	List *requests;         /* PaxosCaptureRequest */
+	List *tokens;           /* PaxosCaptureToken */
 	px_slot read_at; /* below SERIALIZABLE: the slot that reads show, if any have been captured */
 } PaxosCapture;
 

@@ -29,9 +29,10 @@ typedef struct Search
 bool
 paxos_is_keyed_function(const FormData_pg_proc *function)
 {
-	static const char *const names[] = {"paxos_cas",    "paxos_update_if", "paxos_insert_if_not_exists",
-										"paxos_upsert", "paxos_delete_if", "paxos_txn",
-										"paxos_kv_put", "paxos_kv_cas",    "paxos_kv_delete"};
+	static const char *const names[] = {
+		"paxos_cas",    "paxos_update_if", "paxos_insert_if_not_exists",
+		"paxos_upsert", "paxos_delete_if", "paxos_txn",
+		"paxos_kv_put", "paxos_kv_cas",    "paxos_kv_delete"};
 
 	for (int i = 0; function->prolang == ClanguageId && i < lengthof(names); i++)
 	{
@@ -84,7 +85,8 @@ can_fail(Node *node, void *context)
 		case T_CaseTestExpr:
 			return false;
 		case T_Param:
-			return ((Param *) node)->paramkind != PARAM_EXTERN; /* a subquery runs when it is needed */
+			return ((Param *) node)->paramkind !=
+				   PARAM_EXTERN; /* a subquery runs when it is needed */
 		case T_FuncExpr:
 		case T_OpExpr:
 		case T_DistinctExpr:

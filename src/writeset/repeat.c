@@ -648,7 +648,8 @@ run_until_certified(QueryDesc *query, Repeated *r)
 			check_timeout(had_timeout);
 			paxos_doomed_heard(true);
 		}
-		if (overtaken && r->in_the_way && r->call == NULL && paxos_answer_is_held() && paxos_restart_can_replan())
+		if (overtaken && r->in_the_way && r->call == NULL && paxos_answer_is_held() &&
+			paxos_restart_can_replan())
 		{
 			/* DDL waits for a lock of the plan itself, or has outdated the plan. */
 			take_back(query, r, false);

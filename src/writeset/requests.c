@@ -25,8 +25,7 @@ copy_result(PaxosCommandResult *to, const PaxosCommandResult *from)
 	char *bytes = paxos_result_encode(from, &len);
 
 	if (!paxos_result_decode(bytes, len, to))
-		ereport(ERROR, (errcode(ERRCODE_CHARACTER_NOT_IN_REPERTOIRE),
-						errmsg("the result of the call has invalid text")));
+		elog(ERROR, "could not read the result of a call");
 	pfree(bytes);
 }
 
@@ -87,9 +86,11 @@ paxos_requests_check(void)
 	foreach (lc, paxos_captured->requests)
 	{
 		if (paxos_request_read(&((PaxosCaptureRequest *) lfirst(lc))->request.id, &result))
-			ereport(ERROR,
-					(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-					 errmsg("could not serialize access due to a concurrent call with the same request id"),
-					 errhint("The transaction might succeed if retried.")));
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				 errmsg(
+					 "could not serialize access due to a concurrent call with the same request id"),
+				 errhint("The transaction might succeed if retried.")));
 	}
 }
