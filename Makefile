@@ -95,13 +95,8 @@ PAXOSCTL = $(PAXOSCTL_DIR)/paxosctl
 PAXOSCTL_OBJS = $(patsubst $(here)%.c,%.o,$(sort $(wildcard $(here)$(PAXOSCTL_DIR)/*.c $(here)$(PAXOSCTL_DIR)/*/*.c)))
 EXTRA_CLEAN += $(PAXOSCTL) $(PAXOSCTL_OBJS)
 
-# make installcheck, on a server that runs: the whole suite if the server has the settings of
-# test/regress.conf.  On any other one it tests what needs the installed files only.
-REGRESS = $(if $(filter t,$(prepared)),--schedule=$(srcdir)/test/regress.schedule,installed)
-REGRESS_OPTS = --no-locale --encoding=UTF8
-prepared = $(shell '$(bindir)/psql' -XAt -d postgres -c "SELECT current_setting('shared_preload_libraries') ~ 'paxos_ext' \
-	AND current_setting('paxos.database', true) = '$(CONTRIB_TESTDB)' \
-	AND current_setting('max_prepared_transactions') <> '0' AND current_setting('wal_level') = 'logical'")
+# What a failed make installcheck leaves.
+EXTRA_CLEAN += regression.diffs
 
 # srcdir can be "./", and ccache misreads a path that begins with ".//".
 PG_CPPFLAGS = -I$(srcdir:%/=%)/src -I$(libpq_srcdir) -I$(shell $(PG_CONFIG) --includedir)
@@ -134,6 +129,9 @@ override VPATH :=
 vpath %.c $(srcdir)
 vpath %.control $(srcdir)
 $(shell mkdir -p $(sort $(dir $(OBJS) $(PAXOSCTL_OBJS))))
+
+installcheck:
+	PG_CONFIG='$(PG_CONFIG)' DESTDIR='$(DESTDIR)' $(srcdir)/scripts/installcheck
 
 install: install-monitoring
 install-monitoring:

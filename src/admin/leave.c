@@ -306,6 +306,7 @@ clear_tables(Purpose purpose)
 	paxos_own_table_clear("sequence_range");
 	paxos_own_table_clear("kv");
 	paxos_own_table_clear("kv_version");
+	paxos_own_table_clear("kv_expiry");
 	paxos_own_table_clear("keeper");
 	paxos_own_table_clear("session");
 	paxos_own_table_clear("lock");

@@ -148,6 +148,12 @@ static const struct
 	[PAXOS_ALARM_PREPARED] =
 		{"prepared transaction",
 		 "It keeps its locks on all nodes.  Start its transaction manager, or find out the decision and run COMMIT PREPARED or ROLLBACK PREPARED."},
+	[PAXOS_ALARM_NOT_DELETED] =
+		{"rows not deleted",
+		 "Rows of an ended lease stay.  Fix the trigger, constraint or privilege that the error names, or raise max_worker_processes.  The deletion is retried every 10 seconds."},
+	[PAXOS_ALARM_NOT_EXPIRED] =
+		{"rows not expired",
+		 "Fix the trigger, constraint or privilege that the error names, or raise max_worker_processes.  The deletion is retried every 10 seconds."},
 	[PAXOS_ALARM_DRAINING] = {"draining", "Restart the server, or call paxos_undrain()."},
 };
 
@@ -320,7 +326,8 @@ paxos_alarms(PG_FUNCTION_ARGS)
 
 		/* These can quote rows or show other roles' activity. */
 		if (alarms[i].kind == PAXOS_ALARM_STUCK || alarms[i].kind == PAXOS_ALARM_HELD ||
-			alarms[i].kind == PAXOS_ALARM_HELD_UP)
+			alarms[i].kind == PAXOS_ALARM_HELD_UP || alarms[i].kind == PAXOS_ALARM_NOT_DELETED ||
+			alarms[i].kind == PAXOS_ALARM_NOT_EXPIRED)
 			detail = paxos_confidential(detail);
 
 		values[0] = CStringGetTextDatum(kinds[alarms[i].kind].name);

@@ -70,6 +70,9 @@ extern bool paxos_version_reached(int version);
 /* And for release 1.5. */
 #define PAXOS_VERSION_1_5 7
 
+/* paxos.kv_expiry, which no command of an earlier version names (tables/table.h). */
+#define PAXOS_TABLE_ID_OF_1_5 7
+
 /*
  * 55000 while a member is known to run an older major version of PostgreSQL than this node:
  * what this one writes down of a definition may be nothing that one can read.

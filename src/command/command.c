@@ -53,6 +53,7 @@
 #include "lib/stringinfo.h"
 #include "utils/memutils.h"
 
+#include "base/error.h"
 #include "base/places.h"
 #include "base/version.h"
 #include "command/bytes.h"
@@ -315,6 +316,18 @@ get_columns(PaxosReader *r, int *n, uint8 min_op, uint8 max_op, const Before *be
  * ---- commands ----
  */
 
+/* A member of version 1.4 would take paxos.kv_expiry for a table that has been dropped, and give the command another result. */
+static void
+put_table_id(StringInfo buf, int64 table_id)
+{
+	if (table_id == PAXOS_TABLE_ID_OF_1_5 && paxos_version_in_use() < PAXOS_VERSION_1_5)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("table paxos.kv_expiry cannot be used until all members run version 1.5"),
+				 errhint("Upgrade the other members.")));
+	paxos_put_uint(buf, (uint64) table_id, 8);
+}
+
 static void
 put_keyed(StringInfo buf, const PaxosKeyedOp *op)
 {
@@ -322,7 +335,7 @@ put_keyed(StringInfo buf, const PaxosKeyedOp *op)
 	Before row = {op->n_row, op->row, &key};
 	bool is_signed = op->role != 0;
 
-	paxos_put_uint(buf, (uint64) op->table_id, 8);
+	put_table_id(buf, op->table_id);
 	paxos_put_uint(buf, op->definition, 4);
 	paxos_put_uint(
 		buf, op->verb | (op->as_record ? KEYED_AS_RECORD : 0) | (is_signed ? KEYED_SIGNED : 0), 1);
@@ -363,7 +376,7 @@ put_ddl(StringInfo buf, const PaxosDdlOp *op)
 	paxos_put_string(buf, op->owner);
 	paxos_put_uint(buf, op->n_tables, 2);
 	for (int i = 0; i < op->n_tables; i++)
-		paxos_put_uint(buf, (uint64) op->table_ids[i], 8);
+		put_table_id(buf, op->table_ids[i]);
 	paxos_put_uint(buf,
 				   (op->altered != NULL) | (op->roles != 0 ? DDL_SAYS_ROLES : 0) |
 					   (op->unseen != 0 ? DDL_SAYS_UNSEEN : 0),
@@ -396,7 +409,7 @@ put_tables(StringInfo buf, const PaxosWriteSet *op)
 	paxos_put_uint(buf, op->n_tables, 2);
 	for (int i = 0; i < op->n_tables; i++)
 	{
-		paxos_put_uint(buf, (uint64) op->tables[i].table_id, 8);
+		put_table_id(buf, op->tables[i].table_id);
 		paxos_put_uint(buf, op->tables[i].hold, 2);
 	}
 }
@@ -498,7 +511,7 @@ put_set(StringInfo buf, const PaxosWriteSet *op, int version)
 static void
 put_verify(StringInfo buf, const PaxosVerifyOp *op)
 {
-	paxos_put_uint(buf, (uint64) op->table_id, 8);
+	put_table_id(buf, op->table_id);
 	if (op->step == PAXOS_VERIFY_READ)
 		return;
 	paxos_put_uint(buf, op->step, 1);

@@ -50,6 +50,7 @@
 #include "feed/position.h"
 #include "feed/record.h"
 #include "feed/subscription.h"
+#include "feed/watched_key.h"
 #include "keyed/functions.h"
 #include "replicated/watermark.h"
 #include "session/wait.h"
@@ -73,7 +74,7 @@ typedef struct Reading
 	int64 table_id;
 	PaxosImageFilter *filter;
 	bool foreign; /* another cluster has given the position */
-	Jsonb *key;
+	List *key;
 	text *prefix;
 	char *prefix_column;
 	JsonPath *condition;
@@ -122,24 +123,35 @@ check_privileges(Oid relid)
 }
 
 static char *
-first_key_column(Oid relid)
+first_key_column(Relation rel)
 {
-	Relation rel = try_table_open(relid, AccessShareLock);
-	Oid primary;
+	Oid primary = PaxosPrimaryKeyIndex(rel);
 	Relation pk;
 	char *name;
 
-	if (rel == NULL)
-		paxos_raise_missing_table(relid);
-	primary = PaxosPrimaryKeyIndex(rel);
 	if (!OidIsValid(primary))
 		ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
 						errmsg("table \"%s\" has no primary key", RelationGetRelationName(rel))));
 	pk = index_open(primary, AccessShareLock);
-	name = get_attname(relid, pk->rd_index->indkey.values[0], false);
+	name = get_attname(RelationGetRelid(rel), pk->rd_index->indkey.values[0], false);
 	index_close(pk, AccessShareLock);
-	table_close(rel, AccessShareLock);
 	return name;
+}
+
+static void
+set_filters(Reading *r, Jsonb *key, text *prefix)
+{
+	Relation rel;
+
+	if (key == NULL && prefix == NULL)
+		return;
+	rel = try_table_open(r->relid, AccessShareLock);
+	if (rel == NULL)
+		paxos_raise_missing_table(r->relid);
+	r->key = key == NULL ? NIL : paxos_watched_key(rel, key);
+	r->prefix = prefix;
+	r->prefix_column = prefix == NULL ? NULL : first_key_column(rel);
+	table_close(rel, AccessShareLock);
 }
 
 /* ------------------------------------------------------------------
@@ -209,8 +221,7 @@ passes(const Reading *r, Datum row, bool isnull)
 	if (r->table_id == PAXOS_SUBSCRIPTION_TABLE_ID &&
 		begins_with(row, "name", cstring_to_text(PAXOS_OWNER_PREFIX)))
 		return false;
-	return (r->key == NULL ||
-			DatumGetBool(DirectFunctionCall2(jsonb_contains, row, PointerGetDatum(r->key)))) &&
+	return paxos_watched_key_matches(r->key, DatumGetJsonbP(row)) &&
 		   (r->prefix == NULL || begins_with(row, r->prefix_column, r->prefix)) &&
 		   (r->condition == NULL || meets_condition(r, row));
 }
@@ -454,9 +465,8 @@ paxos_changes(PG_FUNCTION_ARGS)
 	check_privileges(r.relid);
 	if (r.table_id == 0)
 		refuse_not_recorded(&r);
-	r.key = PG_ARGISNULL(2) ? NULL : PG_GETARG_JSONB_P(2);
-	r.prefix = PG_ARGISNULL(3) ? NULL : PG_GETARG_TEXT_PP(3);
-	r.prefix_column = r.prefix == NULL ? NULL : first_key_column(r.relid);
+	set_filters(&r, PG_ARGISNULL(2) ? NULL : PG_GETARG_JSONB_P(2),
+				PG_ARGISNULL(3) ? NULL : PG_GETARG_TEXT_PP(3));
 	r.condition = PG_ARGISNULL(4) ? NULL : PG_GETARG_JSONPATH_P(4);
 	r.most = PG_ARGISNULL(5) ? PG_INT32_MAX : Max(PG_GETARG_INT32(5), 1);
 	InitMaterializedSRF(fcinfo, 0);

@@ -87,6 +87,7 @@
 #include "indexes/reindex.h"
 #include "large_objects/statement.h"
 #include "leases/advisory.h"
+#include "leases/kv_expiry.h"
 #include "leases/session.h"
 #include "logical/subscriber.h"
 #include "logical/subscription_ddl.h"
@@ -596,6 +597,9 @@ paxos_backstop(PG_FUNCTION_ARGS)
 		paxos_refuse(RelationGetRelid(data->tg_relation), "a change by the script of an extension",
 					 NULL);
 	subscribes = paxos_subscriber_announce(data);
+	if (TRIGGER_FIRED_BY_TRUNCATE(data->tg_event) && (subscribes || paxos_truncating > 0) &&
+		paxos_table_id(RelationGetRelid(data->tg_relation)) == PAXOS_KV_TABLE_ID)
+		paxos_kv_expiry_forget(data);
 	if (subscribes && TRIGGER_FIRED_BY_TRUNCATE(data->tg_event))
 		return PointerGetDatum(NULL);
 	if (TRIGGER_FIRED_FOR_ROW(data->tg_event) &&

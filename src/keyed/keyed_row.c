@@ -471,6 +471,29 @@ apply_holds(PaxosApply *apply, const PaxosKeyedOp *op, PaxosCommandResult *resul
 	paxos_cost_count_rows(paxos_places_read - before + UNSEEN_PLACES);
 }
 
+static void apply_keyed(PaxosApply *apply, const PaxosKeyedOp *op, bool want_previous,
+						PaxosCommandResult *result);
+
+/* A write of a key ends its expiry (leases/kv_expiry.c).  Where there is none, the result must be that of a node without the table. */
+static void
+forget_expiry(PaxosApply *apply, const PaxosColumn *kv_key)
+{
+	PaxosColumn key = {.attnum = kv_key->attnum, .text = pstrdup(kv_key->text)};
+	PaxosKeyedOp op = {
+		.table_id = PAXOS_KV_EXPIRY_TABLE_ID, .verb = PAXOS_VERB_DELETE, .n_key = 1, .key = &key};
+	PaxosApplyTable *t = paxos_apply_open(apply, op.table_id, AccessShareLock);
+	bool in_list = apply->in_list;
+	PaxosCommandResult result;
+
+	if (paxos_apply_find(t, op.n_key, op.key, true))
+	{
+		apply->in_list = true; /* it is part of the same command */
+		apply_keyed(apply, &op, false, &result);
+		apply->in_list = in_list;
+	}
+	pfree(key.text);
+}
+
 static void
 apply_keyed(PaxosApply *apply, const PaxosKeyedOp *op, bool want_previous,
 			PaxosCommandResult *result)
@@ -616,6 +639,10 @@ apply_keyed(PaxosApply *apply, const PaxosKeyedOp *op, bool want_previous,
 	/* undo SET done by an owner's function */
 	AtEOXact_GUC(false, nest_level);
 	SetUserIdAndSecContext(save_user, save_context);
+
+	if (op->table_id == PAXOS_KV_TABLE_ID && found && result->applied &&
+		PaxosVerbWrites(op->verb) && OidIsValid(paxos_internal_relid("kv_expiry")))
+		forget_expiry(apply, op->key);
 }
 
 /* The one failure that is not thrown, and so would leave half of the list. */

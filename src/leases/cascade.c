@@ -7,7 +7,7 @@
  * has issued it: any role that can refer to a table could run code as its owner, by ending a session.
  *
  * So in a sweeper an action that changes the current user gets a trigger queue of its own, which is fired before
- * the user changes back.  It starts with a safe search_path, and the settings that it changes are restored.
+ * the user changes back.  It starts with the owner's search_path, and the settings that it changes are restored.
  * Deferred triggers cannot escape, because a security-restricted operation refuses to defer them.  Actions within
  * the tables of one owner run as they always do.
  *
@@ -37,9 +37,9 @@
 #include "utils/plancache.h"
 #include "utils/syscache.h"
 
-#include "base/own_objects.h"
 #include "gate/compiled_function.h"
 #include "leases/cascade.h"
+#include "leases/owner_path.h"
 #include "tables/function_catalog.h"
 
 typedef struct Owner
@@ -90,13 +90,13 @@ act_for(Owner owner)
 	SetUserIdAndSecContext(user, security);
 }
 
-/* Executes 'step' for the current user, with a safe search_path.  The settings that it changes are restored. */
+/* Executes 'step' for the current user, with its search_path.  The settings that it changes are restored. */
 static void
 as_current_owner(void (*step)(void *arg), void *arg)
 {
 	Owner outer = acting;
 	int depth = list_length(users);
-	int nest_level = paxos_secure_search_path();
+	int nest_level = paxos_owner_path_set();
 
 	PG_TRY();
 	{
@@ -140,6 +140,7 @@ paxos_cascade_on_call(FmgrHookEventType event, FmgrInfo *function)
 {
 	if (event == FHET_START)
 	{
+		paxos_owner_path_check();
 		if (OidIsValid(cached_for) && cached_for != acting.role)
 		{
 			paxos_compiled_forget(&compiled);
@@ -224,6 +225,8 @@ paxos_cascade_plan(PaxosPlannerCall *p)
 {
 	Planning planning = {p};
 
+	if (paxos_cascade_active)
+		paxos_owner_path_check();
 	if (!has_changed_user())
 		return paxos_planner_pass(p);
 	as_current_owner(plan_action, &planning);

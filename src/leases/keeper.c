@@ -13,6 +13,7 @@
  *	end		sessions of this node whose clients have gone, and those of nodes that are silent
  *	sweep	what is left of sessions that have ended (leases/sweep.c)
  *	trim	recorded changes that are kept no more, which has nothing to do with sessions
+ *	expire	rows whose time has passed (leases/expiry.c), which has not either
  *
  * It waits for the result of each command before the next.  If there is none in time, the next beat waits until
  * the node has caught up.  While the learner is merely busy, leases/renew_ahead.c renews the leases instead.
@@ -24,7 +25,7 @@
  * Users also decide how long its steps take, with their ended sessions, recorded changes and catalog entries.
  * leases/renew_ahead.c renews the leases then, too.
  *
- * As long as there is no row in paxos.session, and no table's changes are recorded, it sleeps at the bell
+ * As long as there is no row in paxos.session, no table's changes are recorded, and no rows expire, it sleeps at the bell
  * of the former, which every definition rings, and nobody hears of it.  The rows it has read are good until
  * the bell rings, which it does before anybody hears of a command that has changed them.  So sessions that
  * are merely kept are read once.  While many are opened and closed the keeper reads them again now and then,
@@ -61,6 +62,7 @@
 #include "deadlocks/detector.h"
 #include "feed/change_wait.h"
 #include "feed/trim.h"
+#include "leases/expiry.h"
 #include "leases/keeper.h"
 #include "leases/keyed_op.h"
 #include "leases/lease_scan.h"
@@ -134,6 +136,8 @@ hear(px_usec deadline)
 	bool rung = paxos_change_wait_wait(PAXOS_SESSION_TABLE_ID, &heard, deadline);
 
 	changed = changed || rung;
+	if (rung)
+		paxos_expiry_may_have_changed();
 	return rung;
 }
 
@@ -496,6 +500,7 @@ typedef enum Step
 	DISPATCH,
 	CLEAR_TABLES,
 	TRIM,
+	EXPIRE,
 	DETECT_DEADLOCKS
 } Step;
 
@@ -544,6 +549,9 @@ take(Step step)
 			return true;
 		case TRIM:
 			trim_again = paxos_trim();
+			return true;
+		case EXPIRE:
+			paxos_expiry_dispatch();
 			return true;
 		case DETECT_DEADLOCKS:
 			paxos_deadlock_detect();
@@ -740,6 +748,19 @@ detect_deadlocks(void)
 											 : paxos_now_us() + AGAIN_US;
 }
 
+/* The same. */
+static px_usec
+expire_rows(void)
+{
+	px_usec at = paxos_expiry_next();
+
+	if (!paxos_member_here())
+		return 0;
+	if (at != 0 && at <= paxos_now_us() && guarded(EXPIRE) != DONE)
+		return paxos_now_us() + AGAIN_US;
+	return paxos_expiry_next();
+}
+
 static void
 one_round(void)
 {
@@ -769,7 +790,7 @@ one_round(void)
 	(void) pgstat_report_stat(sleep == 0 || sleep > LISTEN_US); /* autovacuum lives on it */
 	until = paxos_now_us() + (sleep > 0 ? sleep : for_nothing ? LISTEN_US : ASLEEP_US);
 	until = shorter(shorter(until, prefer_at), detect_deadlocks());
-	until = shorter(until, paxos_cron_reload_jobs());
+	until = shorter(shorter(until, paxos_cron_reload_jobs()), expire_rows());
 	if (sleep > 0 || for_nothing)
 		sleep_until(until);
 	else if (!ConfigReloadPending)

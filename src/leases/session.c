@@ -54,6 +54,7 @@
 #include "leases/keyed_op.h"
 #include "leases/lease_table.h"
 #include "leases/session.h"
+#include "leases/session_row.h"
 #include "session/cells.h"
 #include "session/wait.h"
 #include "tables/table.h"
@@ -205,6 +206,21 @@ session_over(int64 id)
 					errmsg("session %lld has ended", (long long) id),
 					errdetail("Its locks and dependent rows are gone, or will be shortly."),
 					errhint("Open another one.")));
+}
+
+void
+paxos_session_refer_to(int64 session)
+{
+	PaxosSessionRow row;
+
+	if (read_row(session, &row) == NULL)
+		(void) paxos_wait_read_index(); /* another node may have opened it just now */
+	if (paxos_session_row_lock(session, LockTupleKeyShare, LockWaitBlock, false) !=
+			PAXOS_SESSION_LOCKED_ALIVE ||
+		read_row(session, &row) == NULL)
+		session_over(session);
+	if (!paxos_session_skips_role_check(session))
+		check_role(session, row.role);
 }
 
 /* ------------------------------------------------------------------

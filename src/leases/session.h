@@ -44,6 +44,9 @@ extern void paxos_session_may_wait(const char *function);
  */
 extern void paxos_session_require(PaxosKeyedOp *op, int64 session);
 
+/* Like a foreign key, keeps this transaction from committing after the session's end.  Errors: 55000 over or unknown; 42501 another role's. */
+extern void paxos_session_refer_to(int64 session);
+
 /* Is it one of this connection's own sessions? */
 extern bool paxos_session_is_own(int64 session);
 

@@ -1,6 +1,6 @@
 /*
  * session_key.c
- *	  Foreign keys to paxos.session, and the rows that use them.
+ *	  Foreign keys to paxos.session, and the rows that use them or have expired.
  *
  * The keeper has to know which sessions are still referred to, and it must not run anything that the owner of
  * a table has written.  Even planning a query can do that, through the expressions of indexes, constraints and
@@ -15,11 +15,13 @@
 #include "access/stratnum.h"
 #include "access/table.h"
 #include "access/tableam.h"
+#include "catalog/pg_am.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_index.h"
 #include "catalog/pg_opfamily.h"
 #include "catalog/pg_type.h"
+#include "commands/defrem.h"
 #include "miscadmin.h"
 #include "storage/bufmgr.h"
 #include "storage/lmgr.h"
@@ -28,11 +30,16 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
+#include "utils/timestamp.h"
 
 #include "base/compat.h"
+#include "base/own_scan.h"
 #include "leases/session_key.h"
 #include "tables/foreign_key.h"
 #include "tables/table.h"
+
+/* The column of paxos.kv_expiry; src/sql/1.5/50-expiry.sql. */
+#define KV_EXPIRY_SESSION 2
 
 /* A table of up to this size is read in some milliseconds. */
 #define QUICK_SCAN_BLOCKS 512
@@ -73,6 +80,7 @@ owner_of(Oid table)
 List *
 paxos_session_keys(void)
 {
+	Oid kv_expiry = paxos_internal_relid("kv_expiry");
 	List *keys = NIL;
 	ListCell *lc;
 
@@ -97,6 +105,14 @@ paxos_session_keys(void)
 		key->needs_cast = OidIsValid(type) && !paxos_is_session_type(type);
 		keys = lappend(keys, key);
 	}
+	if (OidIsValid(kv_expiry))
+	{
+		PaxosSessionKey *key = palloc(sizeof(PaxosSessionKey));
+
+		*key = (PaxosSessionKey){
+			.table = kv_expiry, .owner = owner_of(kv_expiry), .column = KV_EXPIRY_SESSION};
+		keys = lappend(keys, key);
+	}
 	return keys;
 }
 
@@ -105,7 +121,8 @@ bool
 paxos_session_key_is_current(const PaxosSessionKey *key)
 {
 	return OidIsValid(key->owner) && owner_of(key->table) == key->owner &&
-		   SearchSysCacheExists1(CONSTROID, ObjectIdGetDatum(key->constraint));
+		   (!OidIsValid(key->constraint) ||
+			SearchSysCacheExists1(CONSTROID, ObjectIdGetDatum(key->constraint)));
 }
 
 static Oid
@@ -143,7 +160,7 @@ paxos_session_key_scan(const PaxosSessionKey *key, void (*visit)(int64 session, 
 
 /* A complete B-tree that begins with the column, locked; or InvalidOid.  Does not wait for REINDEX. */
 static Oid
-find_index(Relation rel, AttrNumber column)
+find_index(Relation rel, AttrNumber column, Oid family)
 {
 	ListCell *lc;
 
@@ -156,7 +173,7 @@ find_index(Relation rel, AttrNumber column)
 			continue;
 		index = index_open(lfirst_oid(lc), NoLock);
 		suits = index->rd_index->indisvalid && index->rd_index->indkey.values[0] == column &&
-				index->rd_opfamily[0] == INTEGER_BTREE_FAM_OID &&
+				index->rd_opfamily[0] == family &&
 				heap_attisnull(index->rd_indextuple, Anum_pg_index_indpred, NULL);
 		index_close(index, NoLock);
 		if (suits)
@@ -168,22 +185,15 @@ find_index(Relation rel, AttrNumber column)
 
 /* Each entry without a visible row takes one from '*budget'.  The search stops when that is used up. */
 static bool
-is_in_index(Relation rel, Oid index, AttrNumber column, int64 session, int64 *budget)
+index_has(Relation rel, Oid index, ScanKey key, int64 *budget)
 {
-	Oid type = column_type(rel, column);
 	Snapshot snapshot = RegisterSnapshot(GetLatestSnapshot());
 	Relation btree = index_open(index, NoLock);
 	IndexScanDesc scan = PaxosIndexBeginScan(rel, btree, snapshot, 1);
 	TupleTableSlot *row = table_slot_create(rel, NULL);
-	ScanKeyData key;
 	bool found = false;
 
-	ScanKeyEntryInitialize(&key, 0, 1, BTEqualStrategyNumber, INT8OID, InvalidOid,
-						   type == INT8OID   ? F_INT8EQ
-						   : type == INT4OID ? F_INT48EQ
-											 : F_INT28EQ,
-						   Int64GetDatum(session));
-	index_rescan(scan, &key, 1, NULL, 0);
+	index_rescan(scan, key, 1, NULL, 0);
 	while (!found && *budget > 0 && index_getnext_tid(scan, ForwardScanDirection) != NULL)
 	{
 		CHECK_FOR_INTERRUPTS();
@@ -195,6 +205,50 @@ is_in_index(Relation rel, Oid index, AttrNumber column, int64 session, int64 *bu
 	index_close(btree, NoLock);
 	UnregisterSnapshot(snapshot);
 	return found;
+}
+
+static bool
+is_in_index(Relation rel, Oid index, AttrNumber column, int64 session, int64 *budget)
+{
+	Oid type = column_type(rel, column);
+	ScanKeyData key;
+
+	ScanKeyEntryInitialize(&key, 0, 1, BTEqualStrategyNumber, INT8OID, InvalidOid,
+						   type == INT8OID   ? F_INT8EQ
+						   : type == INT4OID ? F_INT48EQ
+											 : F_INT28EQ,
+						   Int64GetDatum(session));
+	return index_has(rel, index, &key, budget);
+}
+
+bool
+paxos_may_have_passed_time(Oid table, const char *column)
+{
+	Relation rel = table_open(table, NoLock);
+	AttrNumber attnum = get_attnum(table, column);
+	Oid index = find_index(rel, attnum,
+						   get_opclass_family(GetDefaultOpClass(TIMESTAMPTZOID, BTREE_AM_OID)));
+	int64 budget = QUICK_SCAN_VERSIONS;
+	ScanKeyData key;
+	bool may = true;
+
+	ScanKeyInit(&key, OidIsValid(index) ? 1 : attnum, BTLessEqualStrategyNumber, F_TIMESTAMPTZ_LE,
+				TimestampTzGetDatum(GetCurrentTimestamp()));
+	if (attnum <= 0 || column_type(rel, attnum) != TIMESTAMPTZOID)
+		may = false; /* the table has just been altered */
+	else if (OidIsValid(index))
+		may = index_has(rel, index, &key, &budget) || budget == 0;
+	else if (RelationGetNumberOfBlocks(rel) <= QUICK_SCAN_BLOCKS)
+	{
+		SysScanDesc scan = paxos_own_scan(rel, InvalidOid, 1, &key);
+
+		may = HeapTupleIsValid(systable_getnext(scan));
+		systable_endscan(scan);
+	}
+	table_close(rel, NoLock);
+	if (OidIsValid(index))
+		UnlockRelationOid(index, AccessShareLock);
+	return may;
 }
 
 typedef struct Search
@@ -222,7 +276,7 @@ paxos_session_key_find(const PaxosSessionKey *key, const int64 *sessions, int n,
 	Relation rel = table_open(key->table, NoLock);
 	BlockNumber blocks = RelationGetNumberOfBlocks(rel);
 	Search search = {sessions, n, found};
-	Oid index = key->needs_cast ? InvalidOid : find_index(rel, key->column);
+	Oid index = key->needs_cast ? InvalidOid : find_index(rel, key->column, INTEGER_BTREE_FAM_OID);
 	bool answered = true;
 
 	if (OidIsValid(index))

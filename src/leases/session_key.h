@@ -10,7 +10,7 @@
 
 typedef struct PaxosSessionKey
 {
-	Oid constraint;
+	Oid constraint; /* InvalidOid for paxos.kv_expiry, which is treated as if it had one */
 	Oid table;
 	Oid owner; /* of the table */
 	AttrNumber column;
@@ -40,6 +40,9 @@ extern bool paxos_session_key_find(const PaxosSessionKey *key, const int64 *sess
 /* Call 'visit' for the session of each row.  The table must be locked, and the key must need no cast. */
 extern void paxos_session_key_scan(const PaxosSessionKey *key,
 								   void (*visit)(int64 session, void *arg), void *arg);
+
+/* May a row have a time that has passed in this column?  True if that cannot be told quickly.  The table must be locked. */
+extern bool paxos_may_have_passed_time(Oid table, const char *column);
 
 /* For qsort() and bsearch() of int64. */
 extern int paxos_compare_sessions(const void *a, const void *b);

@@ -27,9 +27,11 @@
 #include "utils/hsearch.h"
 #include "utils/memutils.h"
 
+#include "base/alarm.h"
 #include "base/log_rate.h"
 #include "base/secret_hash.h"
 #include "base/shmem.h"
+#include "leases/expiry.h"
 #include "leases/lock_delay.h"
 #include "leases/removal.h"
 #include "leases/sweep.h"
@@ -53,6 +55,7 @@ typedef struct Task
 	bool wanted; /* a sweeper is to be started at 'due_us' */
 	bool tried;  /* one has succeeded or failed */
 	bool failed; /* the last one did */
+	bool alarms; /* rows stay because of an error, or for lack of a worker */
 	bool singly; /* it was in a batch that failed */
 	int conflicts;
 	px_usec due_us;
@@ -98,6 +101,27 @@ find(int64 id)
 	return hash_search(ended, &id, HASH_FIND, NULL);
 }
 
+static void
+end_alarm_if_over(void)
+{
+	HASH_SEQ_STATUS seq;
+	Ended *e;
+	bool stands = false;
+
+	if (!paxos_alarm_stands(PAXOS_ALARM_NOT_DELETED))
+		return;
+	hash_seq_init(&seq, ended);
+	while ((e = hash_seq_search(&seq)) != NULL)
+	{
+		ListCell *lc;
+
+		foreach (lc, e->tasks)
+			stands |= ((Task *) lfirst(lc))->alarms && ((Task *) lfirst(lc))->wanted;
+	}
+	if (!stands)
+		(void) paxos_alarm_clear(PAXOS_ALARM_NOT_DELETED, 0);
+}
+
 void
 paxos_sweep_note(const PaxosSessionRow *rows, int n, px_node self)
 {
@@ -140,18 +164,25 @@ paxos_sweep_note(const PaxosSessionRow *rows, int n, px_node self)
 			(void) hash_search(ended, &e->id, HASH_REMOVE, NULL);
 		}
 	}
+	end_alarm_if_over();
 }
 
-/* How long this node leaves a session to the node that has ended it. */
-static px_usec
-takeover_delay(void)
+bool
+paxos_sweep_node_leads(void)
 {
 	bool leads;
 
 	LWLockAcquire(paxos_proposer_lock, LW_SHARED);
 	leads = paxos_shared->leader == this_node;
 	LWLockRelease(paxos_proposer_lock);
-	return leads ? TAKE_OVER_US : 2 * TAKE_OVER_US;
+	return leads;
+}
+
+/* How long this node leaves a session to the node that has ended it. */
+static px_usec
+takeover_delay(void)
+{
+	return paxos_sweep_node_leads() ? TAKE_OVER_US : 2 * TAKE_OVER_US;
 }
 
 /* When this node acts on something that is due at 'due_us'. */
@@ -419,7 +450,7 @@ paxos_sweep_conflict(void)
  */
 
 static void
-report_failure(const PaxosSweepJob *job, int64 session, PaxosSweepResult result)
+report_failure(const PaxosSweepJob *job, Task *task, int64 session, PaxosSweepResult result)
 {
 	static PaxosLogRate said;
 	const char *role = OidIsValid(job->owner) ? GetUserNameFromId(job->owner, true) : NULL;
@@ -436,6 +467,8 @@ report_failure(const PaxosSweepJob *job, int64 session, PaxosSweepResult result)
 							 " from tables of role \"%s\": %s",
 							 session, role, why)
 				  : psprintf("could not delete session " INT64_FORMAT ": %s", session, why);
+	task->alarms = true;
+	paxos_alarm_raise(PAXOS_ALARM_NOT_DELETED, 0, message);
 	if (paxos_may_log(&said, message))
 		ereport(LOG, (errmsg("paxos keeper: %s", message),
 					  errdetail("The session has ended, and its locks are released regardless.  "
@@ -506,7 +539,7 @@ note_results(const PaxosSweepJob *job)
 		{
 			task->singly = OidIsValid(job->owner);
 			note_failure(e, task, now);
-			report_failure(job, e->id, result);
+			report_failure(job, task, e->id, result);
 		}
 	}
 }
@@ -514,7 +547,7 @@ note_results(const PaxosSweepJob *job)
 typedef struct Candidate
 {
 	int64 session;
-	const Task *task;
+	Task *task;
 	px_usec turn_us; /* when its owner last had a sweeper; 0: never */
 } Candidate;
 
@@ -588,8 +621,7 @@ due_tasks(px_usec now)
 static bool
 start_job(const Task *task, List *due)
 {
-	int64 sessions[PAXOS_SWEEP_AT_ONCE];
-	int n = 0;
+	PaxosSweepJob job = {.owner = task->owner, .singly = task->singly};
 	bool new_task_waits = false;
 	ListCell *lc;
 
@@ -599,15 +631,15 @@ start_job(const Task *task, List *due)
 
 		CHECK_FOR_INTERRUPTS();
 		new_task_waits |= rank(other->task) == 0 && can_start(other->task);
-		if (n < lengthof(sessions) && other->task->owner == task->owner &&
+		if (job.n < lengthof(job.sessions) && other->task->owner == task->owner &&
 			rank(other->task) == rank(task))
-			sessions[n++] = other->session;
+			job.sessions[job.n++] = other->session;
 	}
 
 	/* One by one, they keep their order, or one that hangs would always come first. */
 	if (!task->singly)
-		qsort(sessions, n, sizeof(int64), paxos_compare_sessions);
-	if (!paxos_sweep_job_start(task->owner, sessions, n, task->singly, new_task_waits))
+		qsort(job.sessions, job.n, sizeof(int64), paxos_compare_sessions);
+	if (!paxos_sweep_job_start(&job, new_task_waits))
 		return false;
 	turn_of(task->owner)->started_us = paxos_now_us();
 	return true;
@@ -618,14 +650,21 @@ report_no_slot(List *due)
 {
 	static PaxosLogRate said;
 	List *owners = NIL;
+	bool overdue = false;
 	StringInfoData tables;
 	ListCell *lc;
 
 	foreach (lc, due)
 	{
+		Task *task = ((Candidate *) lfirst(lc))->task;
+
 		CHECK_FOR_INTERRUPTS();
-		owners = list_append_unique_oid(owners, ((const Candidate *) lfirst(lc))->task->owner);
+		owners = list_append_unique_oid(owners, task->owner);
+		if (paxos_now_us() >= task->due_us + AFTER_FAILURE_US)
+			overdue = task->alarms = true;
 	}
+	if (overdue)
+		paxos_alarm_raise(PAXOS_ALARM_NOT_DELETED, 0, "there is no free background worker slot");
 	list_sort(owners, list_oid_cmp);
 	initStringInfo(&tables);
 	foreach (lc, owners)
@@ -655,10 +694,14 @@ paxos_sweep_dispatch(void)
 
 	while (paxos_sweep_job_collect(&job))
 	{
-		note_results(&job);
+		if (OidIsValid(job.pass.table))
+			paxos_expiry_note_result(&job);
+		else
+			note_results(&job);
 		no_slot_until = 0;
 		any = true;
 	}
+	end_alarm_if_over();
 	if (paxos_now_us() < no_slot_until)
 		return any;
 	due = due_tasks(paxos_now_us());

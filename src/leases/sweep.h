@@ -22,6 +22,9 @@ extern bool paxos_sweep_release(PaxosTxn *txn);
 extern bool paxos_sweep_examine(void);
 extern bool paxos_sweep_dispatch(void);
 
+/* Is this node the leader, as far as it knows? */
+extern bool paxos_sweep_node_leads(void);
+
 /* The transaction of paxos_sweep_examine() was lost to a conflict, so it can be retried soon. */
 extern void paxos_sweep_conflict(void);
 

@@ -2,7 +2,7 @@
  * sweep_jobs.c
  *	  Starting and supervising sweepers, in the keeper.
  *
- * Sweepers are dynamic background workers, one at a time for each owner of tables.  They compete with parallel
+ * Sweepers are dynamic background workers, one at a time for the sessions of each owner, and for each table whose rows expire.  They compete with parallel
  * queries and other extensions for the free slots of max_worker_processes, and there may be just one slot, or none.
  * A role whose triggers hang must not occupy it: when another role has new work, the sweeper that has run longest
  * is terminated after its time slice.  The keeper never waits for a sweeper.  The postmaster sets the keeper's latch
@@ -40,7 +40,7 @@ paxos_sweep_job_runs(Oid owner)
 {
 	for (int i = 0; i < n_sweepers; i++)
 	{
-		if (sweepers[i].job->owner == owner)
+		if (sweepers[i].job->owner == owner && !OidIsValid(sweepers[i].job->pass.table))
 			return true;
 	}
 	return false;
@@ -115,9 +115,9 @@ register_worker(Sweeper *sweeper, const char *role)
 }
 
 bool
-paxos_sweep_job_start(Oid owner, const int64 *sessions, int n, bool singly, bool urgent)
+paxos_sweep_job_start(const PaxosSweepJob *job, bool urgent)
 {
-	const char *role = OidIsValid(owner) ? GetUserNameFromId(owner, true) : NULL;
+	const char *role = OidIsValid(job->owner) ? GetUserNameFromId(job->owner, true) : NULL;
 	Sweeper sweeper = {0};
 
 	PAXOS_ONCE(before_shmem_exit(stop_at_exit, (Datum) 0));
@@ -125,9 +125,8 @@ paxos_sweep_job_start(Oid owner, const int64 *sessions, int n, bool singly, bool
 	{
 		sweeper.segment = dsm_create(sizeof(PaxosSweepJob), 0);
 		sweeper.job = dsm_segment_address(sweeper.segment);
-		*sweeper.job =
-			(PaxosSweepJob){.cluster = paxos_cluster, .owner = owner, .singly = singly, .n = n};
-		memcpy(sweeper.job->sessions, sessions, sizeof(int64) * n);
+		memcpy(sweeper.job, job, sizeof(PaxosSweepJob));
+		sweeper.job->cluster = paxos_cluster;
 		pg_atomic_init_u64(&sweeper.job->began_us, 0);
 		if (register_worker(&sweeper, role))
 		{

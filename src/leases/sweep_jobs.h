@@ -7,16 +7,15 @@
 
 #include "leases/sweeper.h"
 
-/* Is a sweeper of this owner running?  Is any? */
+/* Is a sweeper running for the sessions of this owner?  Is any? */
 extern bool paxos_sweep_job_runs(Oid owner);
 extern bool paxos_sweep_jobs_run(void);
 
 /*
- * Start a sweeper for these sessions.  Returns false if there is no room for another process.
+ * Start a sweeper for a copy of the job.  Returns false if there is no room for another process.
  * If the job is 'urgent', a sweeper that has used up its time slice is then told to make room.  Needs a transaction.
  */
-extern bool paxos_sweep_job_start(Oid owner, const int64 *sessions, int n, bool singly,
-								  bool urgent);
+extern bool paxos_sweep_job_start(const PaxosSweepJob *job, bool urgent);
 
 /* If a sweeper has ended, copy its job and forget it. */
 extern bool paxos_sweep_job_collect(PaxosSweepJob *ended);

@@ -1,6 +1,6 @@
 /*
  * sweeper.c
- *	  The processes "paxos sweeper", which delete the rows that refer to ended sessions.
+ *	  The processes "paxos sweeper", which delete the rows that refer to ended sessions, and those that have expired.
  *
  * Deleting such a row runs code of users: triggers, constraints, generated columns, and cascades to further
  * tables.  That code must not have the rights or the settings of the extension, and nobody else may depend on
@@ -49,9 +49,16 @@
 #include "base/settings.h"
 #include "base/worker.h"
 #include "leases/cascade.h"
+#include "leases/expire_rows.h"
+#include "leases/owner_path.h"
 #include "leases/session_row.h"
 #include "leases/sweeper.h"
 #include "tables/table.h"
+
+/* A batch of expired rows shrinks if its transaction takes longer than this, unless it is small: a commit can be slow by itself. */
+#define BATCH_US UINT64CONST(250000)
+#define SMALL_BATCH 128
+#define LARGEST_BATCH 1000
 
 static PaxosSweepJob *job = NULL;
 
@@ -159,6 +166,7 @@ become_owner(const List *server_settings)
 	SetConfigOption("session_authorization", GetUserNameFromId(job->owner, false), PGC_SUSET,
 					PGC_S_OVERRIDE);
 	drop_role_settings(server_settings);
+	paxos_owner_path_init();
 	apply_role_settings(job->owner);
 	for (int i = 0; i < lengthof(fixed); i++)
 		SetConfigOption(fixed[i][0], fixed[i][1], PGC_SUSET, PGC_S_OVERRIDE);
@@ -245,6 +253,19 @@ check_swept(const Reference *reference)
 							   paxos_qualified_name(reference->key->table))));
 }
 
+int64
+paxos_sweeper_execute(const char *sql, int n, Oid *types, Datum *values)
+{
+	int rc;
+
+	pgstat_report_activity(STATE_RUNNING, sql);
+	rc = SPI_execute_snapshot(SPI_prepare(sql, n, types), values, NULL, InvalidSnapshot,
+							  InvalidSnapshot, false, false, 0);
+	if (rc < 0)
+		elog(ERROR, "could not execute \"%s\": %s", sql, SPI_result_code_string(rc));
+	return (int64) SPI_processed;
+}
+
 /*
  * One statement for references with the same table and action.  Like a referential action, it only queues its AFTER triggers:
  * a foreign key between two swept tables must be checked last.
@@ -261,7 +282,6 @@ execute_action(const List *references)
 	StringInfoData where;
 	ListCell *lc;
 	int n = 0;
-	int rc;
 
 	initStringInfo(&sql);
 	initStringInfo(&where);
@@ -284,12 +304,9 @@ execute_action(const List *references)
 		values[n++] = reference->sessions;
 	}
 	appendStringInfoString(&sql, where.data);
-
-	pgstat_report_activity(STATE_RUNNING, sql.data);
-	rc = SPI_execute_snapshot(SPI_prepare(sql.data, n, types), values, NULL, InvalidSnapshot,
-							  InvalidSnapshot, false, false, 0);
-	if (rc < 0)
-		elog(ERROR, "could not execute \"%s\": %s", sql.data, SPI_result_code_string(rc));
+	if (paxos_table_id(first->table) == PAXOS_KV_EXPIRY_TABLE_ID)
+		paxos_expire_keys_of(values[0]);
+	(void) paxos_sweeper_execute(sql.data, n, types, values);
 }
 
 /* FORCE ROW LEVEL SECURITY applies to them. */
@@ -338,12 +355,12 @@ sweep_next(List **keys, const int64 *sessions, int n)
 	return references;
 }
 
-/* Leaves the security-restricted operation open for the commit. */
+/* Sweeps the sessions, or else a batch of the pass.  Leaves the security-restricted operation open for the commit. */
 static void
-sweep_tables(const int64 *sessions, int n)
+sweep_tables(const int64 *sessions, int n, PaxosExpiryPass *pass)
 {
 	List *swept = NIL;
-	int nest_level = NewGUCNestLevel();
+	int nest_level = paxos_owner_path_set();
 	ListCell *lc;
 
 	/* PostgreSQL's own referential actions ignore FORCE ROW LEVEL SECURITY, too. */
@@ -353,7 +370,9 @@ sweep_tables(const int64 *sessions, int n)
 	PushActiveSnapshot(GetTransactionSnapshot());
 	SPI_connect();
 	AfterTriggerBeginQuery();
-	for (List *keys = keys_of_owner(); keys != NIL;)
+	if (pass != NULL)
+		paxos_expire_batch(pass);
+	for (List *keys = pass != NULL ? NIL : keys_of_owner(); keys != NIL;)
 		swept = list_concat(swept, sweep_next(&keys, sessions, n));
 	fire_triggers();
 	AtEOXact_GUC(false, nest_level);
@@ -368,6 +387,7 @@ note_error(void)
 {
 	ErrorData *error = CopyErrorData();
 	int sqlstate = error->sqlerrcode;
+	const char *message = error->message;
 
 	FlushErrorState();
 	AbortCurrentTransaction();
@@ -376,13 +396,18 @@ note_error(void)
 	if (ERRCODE_TO_CATEGORY(sqlstate) == ERRCODE_TRANSACTION_ROLLBACK ||
 		sqlstate == ERRCODE_QUERY_CANCELED)
 		return PAXOS_SWEEP_CONFLICT;
-	text_to_cstring_buffer(cstring_to_text(error->message), job->error, sizeof(job->error));
+	if (ERRCODE_TO_CATEGORY(sqlstate) == ERRCODE_SYNTAX_ERROR_OR_ACCESS_RULE_VIOLATION &&
+		paxos_owner_path_omitted != NULL)
+		message =
+			psprintf("%s (schema \"%s\" is not searched, because it has objects of other roles)",
+					 message, paxos_owner_path_omitted);
+	text_to_cstring_buffer(cstring_to_text(message), job->error, sizeof(job->error));
 	return PAXOS_SWEEP_FAILED;
 }
 
-/* One transaction, for n sessions of the job from 'first' on. */
+/* One transaction, for n sessions of the job from 'first' on, or for a batch of the pass. */
 static void
-sweep(int first, int n)
+sweep(int first, int n, PaxosExpiryPass *pass)
 {
 	volatile PaxosSweepResult result = PAXOS_SWEEP_DONE;
 	bool *removed = MemoryContextAllocZero(TopMemoryContext, sizeof(bool) * n);
@@ -397,7 +422,7 @@ sweep(int first, int n)
 		MyXactFlags |=
 			XACT_FLAGS_PIPELINING; /* users' code must do nothing that a rollback does not undo */
 		if (OidIsValid(job->owner))
-			sweep_tables(job->sessions + first, n);
+			sweep_tables(job->sessions + first, n, pass);
 		else
 			(void) paxos_remove_sessions(job->sessions + first, n, 0, removed);
 		CommitTransactionCommand();
@@ -417,6 +442,35 @@ sweep(int first, int n)
 	}
 }
 
+/* A batch that fails is divided, until the row that cannot be deleted is alone.  The pass then goes on behind it. */
+static void
+expire_batch(void)
+{
+	PaxosExpiryPass before = job->pass;
+	PaxosExpiryPass after = before;
+	px_usec began = paxos_now_us();
+
+	/* It counts as failed if this process is terminated. */
+	job->pass.batch = Max(before.batch / 4, 1);
+	job->pass.passed += before.batch == 1;
+	job->pass.has_failed |= before.batch == 1;
+	sweep(0, 1, &after);
+	after.batch_us = paxos_now_us() - began;
+	if (job->results[0] == PAXOS_SWEEP_CONFLICT)
+	{
+		before.batch = job->pass.batch;
+		job->pass = before;
+	}
+	else if (job->results[0] == PAXOS_SWEEP_DONE)
+	{
+		if (!after.is_over)
+			after.batch = after.batch_us < BATCH_US || after.batch < SMALL_BATCH
+							  ? Min(2 * after.batch, LARGEST_BATCH)
+							  : after.batch / 2;
+		job->pass = after;
+	}
+}
+
 static void
 terminate_self(void)
 {
@@ -430,6 +484,7 @@ paxos_sweeper_main(Datum arg)
 	TimeoutId limit;
 	px_usec began;
 	int step;
+	int next = 0;
 	const List *server_settings = save_server_settings();
 
 	if (segment == NULL)
@@ -442,6 +497,12 @@ paxos_sweeper_main(Datum arg)
 	limit = RegisterTimeout(USER_TIMEOUT, terminate_self);
 	began = paxos_now_us();
 	pg_atomic_write_u64(&job->began_us, began);
+	if (job->pass.may_be_restored && paxos_restore_is_running())
+	{
+		job->results[0] = PAXOS_SWEEP_CONFLICT;
+		return;
+	}
+	job->pass.may_be_restored = false;
 	if (OidIsValid(job->owner))
 	{
 		/* A role can give itself settings that take minutes to check. */
@@ -452,12 +513,17 @@ paxos_sweeper_main(Datum arg)
 		paxos_worker_secure();
 
 	step = job->singly ? 1 : job->n;
-	for (int i = 0; i < job->n && (i == 0 || paxos_now_us() < began + PAXOS_SWEEP_SLICE_US);
-		 i += step)
+	do
 	{
 		if (OidIsValid(job->owner))
 			enable_timeout_after(limit, PAXOS_SWEEP_LIMIT_MS);
-		sweep(i, step);
+		if (OidIsValid(job->pass.table))
+			expire_batch();
+		else
+		{
+			sweep(next, step, NULL);
+			next += step;
+		}
 		disable_timeout(limit, false);
-	}
+	} while (next < job->n && !job->pass.is_over && paxos_now_us() < began + PAXOS_SWEEP_SLICE_US);
 }

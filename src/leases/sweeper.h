@@ -26,6 +26,20 @@ typedef enum PaxosSweepResult
 	PAXOS_SWEEP_FAILED
 } PaxosSweepResult;
 
+/* The progress of a pass over the expired rows of a table (leases/expiry.c). */
+typedef struct PaxosExpiryPass
+{
+	Oid table;
+	NameData column;
+	bool may_be_restored; /* pg_restore may not have created all that a deletion must affect */
+	int batch;            /* rows in the next transaction */
+	px_usec batch_us;     /* what the last one took */
+	int64 passed;         /* rows that stay, and are skipped until the next pass */
+	bool has_failed;      /* some stay because of an error */
+	bool has_deleted;     /* in this job */
+	bool is_over;
+} PaxosExpiryPass;
+
 /* In a dynamic shared memory segment, whose handle is the argument of the process. */
 typedef struct PaxosSweepJob
 {
@@ -36,12 +50,18 @@ typedef struct PaxosSweepJob
 	int n;
 	int64 sessions[PAXOS_SWEEP_AT_ONCE]; /* sorted, unless singly */
 
+	/* If it has a table, the job is this, and has one result.  The sweeper advances it. */
+	PaxosExpiryPass pass;
+
 	/* written by the sweeper, and read when it has ended */
 	PaxosSweepResult results[PAXOS_SWEEP_AT_ONCE];
 	char error[PAXOS_ERROR_TEXT]; /* of the last transaction that failed, or empty */
 
 	pg_atomic_uint64 began_us; /* when it had connected; 0: not yet */
 } PaxosSweepJob;
+
+/* Executes a statement, and only queues its AFTER triggers.  Returns the number of rows. */
+extern int64 paxos_sweeper_execute(const char *sql, int n, Oid *types, Datum *values);
 
 extern PGDLLEXPORT void paxos_sweeper_main(Datum arg);
 

@@ -43,8 +43,8 @@ paxos_own_table_clear(const char *name)
 	Oid relid = paxos_internal_relid(name);
 	Relation rel;
 
-	if (!paxos_lock_for_apply(relid, AccessExclusiveLock))
-		return;
+	if (!OidIsValid(relid) || !paxos_lock_for_apply(relid, AccessExclusiveLock))
+		return; /* the script of 1.4 lacks paxos.kv_expiry */
 	rel = table_open(relid, NoLock);
 	paxos_own_delete_all(rel, SnapshotSelf);
 	table_close(rel, NoLock);

@@ -992,6 +992,8 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 		paxos_own_table_clear("subscription");
 	if (!comes(parts, PAXOS_KV_VERSION_TABLE_ID))
 		paxos_own_table_clear("kv_version");
+	if (!comes(parts, PAXOS_KV_EXPIRY_TABLE_ID))
+		paxos_own_table_clear("kv_expiry");
 	paxos_own_table_clear(PAXOS_PROGRESS_TABLE);
 	paxos_own_table_clear(PAXOS_PREPARED_TABLE);
 	paxos_database_clear();

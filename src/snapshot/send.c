@@ -51,6 +51,7 @@
 #include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "storage/proc.h"
+#include "utils/acl.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
@@ -64,6 +65,7 @@
 
 #include "acceptor/caller.h"
 #include "base/alarm.h"
+#include "base/catalog_scan.h"
 #include "base/error.h"
 #include "base/settings.h"
 #include "base/shmem.h"
@@ -210,6 +212,16 @@ has_rows(Oid relid)
 	table_endscan(scan);
 	table_close(rel, NoLock);
 	return any;
+}
+
+static bool
+is_granted(Oid relid)
+{
+	bool isnull;
+	Datum acl = SysCacheGetAttr(RELOID, paxos_object_row(RelationRelationId, relid),
+								Anum_pg_class_relacl, &isnull);
+
+	return !isnull && ACL_NUM(DatumGetAclP(acl)) > 1; /* the first is the owner's */
 }
 
 static Part *
@@ -365,10 +377,12 @@ paxos_sql_snapshot_open(PG_FUNCTION_ARGS)
 		bool isnull;
 		int64 table_id = DatumGetInt64(value_at(i, 1, &isnull));
 		int64 altered = DatumGetInt64(value_at(i, 3, &isnull));
-		Part *part;
+		Oid relid = DatumGetObjectId(value_at(i, 2, &isnull));
 
-		part = add_part(table_id, DatumGetObjectId(value_at(i, 2, &isnull)));
-		part->altered = altered;
+		/* The receiver's script may lack this table.  It has been used only if all members speak that version. */
+		if (table_id != PAXOS_KV_EXPIRY_TABLE_ID || has_rows(relid) ||
+			(PG_GETARG_INT32(1) >= PAXOS_VERSION_1_5 && is_granted(relid)))
+			add_part(table_id, relid)->altered = altered;
 	}
 	order_parts();
 

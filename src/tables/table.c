@@ -412,7 +412,15 @@ paxos_table_relid(int64 table_id)
 
 	ScanKeyInit(&key, TABLES_TABLE_ID, BTEqualStrategyNumber, F_INT8EQ, Int64GetDatum(table_id));
 	if (!map_read(&key, true, &found_id, &relid, &altered))
+	{
+		/* It has not been dropped, so a slot that names it must wait. */
+		if (table_id == PAXOS_KV_EXPIRY_TABLE_ID)
+			ereport(ERROR,
+					(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					 errmsg("table %s.%s is missing on this node", PAXOS_SCHEMA, "kv_expiry"),
+					 errhint("Execute ALTER EXTENSION paxos_ext UPDATE here, too.")));
 		return InvalidOid;
+	}
 	map_remember(table_id, relid);
 	return relid;
 }

@@ -35,14 +35,15 @@ extern Oid paxos_internal_function(const char *name, int n_types, const Oid *typ
 #define PAXOS_LOCK_TABLE_ID 4
 #define PAXOS_SUBSCRIPTION_TABLE_ID 5
 #define PAXOS_KV_VERSION_TABLE_ID 6
-#define PAXOS_LAST_OWN_TABLE_ID 6
+#define PAXOS_KV_EXPIRY_TABLE_ID 7 /* from version 1.5 on */
+#define PAXOS_LAST_OWN_TABLE_ID 7
 #define PaxosTableIsOwn(id) ((id) >= PAXOS_KV_TABLE_ID && (id) <= PAXOS_LAST_OWN_TABLE_ID)
 #define PaxosTableOfSessions(id) ((id) >= PAXOS_KEEPER_TABLE_ID && (id) <= PAXOS_LOCK_TABLE_ID)
 /* Written by the extension alone, whatever privileges somebody has. */
 #define PaxosTableIsKept(id) (PaxosTableOfSessions(id) || (id) == PAXOS_KV_VERSION_TABLE_ID)
 #define PaxosTableId(at_slot, index) px_number(at_slot, index)
 
-/* paxos.tables: InvalidOid / 0 when unknown. */
+/* paxos.tables: InvalidOid / 0 when unknown.  But 55000 for paxos.kv_expiry, until this node has the script of 1.5. */
 extern Oid paxos_table_relid(int64 table_id);
 extern int64 paxos_table_id(Oid relid);
 

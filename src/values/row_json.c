@@ -161,6 +161,16 @@ put_value(StringInfo out, Oid type, Datum value, bool isnull)
 }
 
 char *
+paxos_value_json(Oid type, Datum value)
+{
+	StringInfoData out;
+
+	initStringInfo(&out);
+	put_value(&out, type, value, false);
+	return out.data;
+}
+
+char *
 paxos_row_json(TupleTableSlot *row)
 {
 	StringInfoData out;

@@ -15,6 +15,9 @@
 /* palloc'd. */
 extern char *paxos_row_json(TupleTableSlot *row);
 
+/* A value that is not null, as it stands in a row. */
+extern char *paxos_value_json(Oid type, Datum value);
+
 /* That text as jsonb; NULL if jsonb cannot represent it. */
 extern Jsonb *paxos_row_jsonb(const char *json);
 

@@ -43,6 +43,7 @@
 #include "base/compat.h"
 #include "base/require.h"
 #include "feed/subscription.h"
+#include "leases/kv_expiry.h"
 #include "tables/own_triggers.h"
 #include "tables/table.h"
 #include "writeset/captured.h"
@@ -405,6 +406,8 @@ paxos_capture(PG_FUNCTION_ARGS)
 	else
 		capture_change(t, data->tg_trigslot,
 					   TRIGGER_FIRED_BY_UPDATE(data->tg_event) ? data->tg_newslot : NULL);
+	if (t->table_id == PAXOS_KV_TABLE_ID)
+		paxos_kv_expiry_forget(data);
 	return PointerGetDatum(NULL);
 }
 

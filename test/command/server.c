@@ -176,6 +176,7 @@ formatted(const char *fmt, va_list args)
 		return 0;                            \
 	}
 
+TAKE(errmsg, message)
 TAKE(errmsg_internal, message)
 TAKE(errdetail_internal, detail)
 TAKE(errhint, hint)

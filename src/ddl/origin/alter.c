@@ -393,12 +393,15 @@ without_storage(const PaxosAlter *s, const AlterTableStmt *stmt, Oid relid)
 	return copy;
 }
 
-/* pg_dump --disable-triggers does that for paxos.kv, too, which can have neither triggers nor foreign keys. */
+/* pg_dump --disable-triggers does that for paxos.kv and paxos.kv_expiry, too, which can have neither triggers nor foreign keys. */
 static bool
 switches_no_trigger(Oid table, const AlterTableStmt *stmt)
 {
-	return paxos_table_id(table) == PAXOS_KV_TABLE_ID && list_length(stmt->cmds) == 1 &&
-		   paxos_switches_all_triggers(linitial(stmt->cmds)) && superuser();
+	int64 id = paxos_table_id(table);
+
+	return (id == PAXOS_KV_TABLE_ID || id == PAXOS_KV_EXPIRY_TABLE_ID) &&
+		   list_length(stmt->cmds) == 1 && paxos_switches_all_triggers(linitial(stmt->cmds)) &&
+		   superuser();
 }
 
 static bool

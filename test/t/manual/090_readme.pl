@@ -50,7 +50,25 @@ for my $s (@steps)
 		$c->await_followers;
 		next;
 	}
+	if (($s->{sql} // '') =~ /^CREATE EXTENSION paxos_ext; +-- on every node$/)
+	{
+		$c->stop_all;
+		$c = PaxosCluster->new(nodes => 3, extension => 0, form => 0);
+		is($_->sql($s->{sql}), '', "node$_->{number}=# $s->{sql}") for $c->nodes;
+		next;
+	}
 	my $node = $c->node($s->{node});
+	if (($s->{sql} // '') =~ /paxos_create_cluster/)
+	{
+		like($node->sql($s->{sql} =~ s/host=node(\d) dbname=app/$c->node($1)->conninfo/ger), qr/^[-\da-f]{36}$/, $s->{sql});
+		next;
+	}
+	if (($s->{sql} // '') =~ /-- returns (.*)$/)
+	{
+		my $result = $1;
+		is($node->sql($s->{sql}), $result, "node$s->{node}=# $s->{sql}");
+		next;
+	}
 	if ($s->{action})
 	{
 		if ($s->{action} eq 'kill') { $node->kill9 }

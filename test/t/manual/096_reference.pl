@@ -53,6 +53,7 @@ for (split /\n/, $n->sql(<<~"END"))
 	     FROM generate_subscripts(p.proargmodes, 1) i WHERE p.proargmodes[i] = 'o')
 	FROM pg_proc p WHERE p.pronamespace = 'public'::regnamespace AND p.oid IN (SELECT d.objid FROM $members = 'pg_proc'::regclass)
 	    AND NOT (p.proargnames[1] IN ('member', 'node') AND p.proargtypes[0] = 'int'::regtype) IS TRUE    -- described with the form that takes text
+	    AND NOT (p.proname IN ('paxos_kv_put', 'paxos_kv_cas') AND p.proargtypes[0] = 'text'::regtype)    -- and with the longer one
 	END
 {
 	my ($name, $everybody, $kind, $call, $result, $out) = split /\|/;
@@ -72,7 +73,7 @@ for my $name (sort keys %function)
 # Views, and tables that everybody may read, with their columns; and the type of results.
 my %relation;
 for (split /\n/, $n->sql(<<~"END"))
-	SELECT c.relname, c.relkind IN ('v', 'c') OR c.relname IN ('kv', 'replicated_role', 'tables'), string_agg(a.attname || ' ' || format_type(a.atttypid, a.atttypmod), ',' ORDER BY a.attnum)
+	SELECT c.relname, c.relkind IN ('v', 'c') OR c.relname IN ('kv', 'kv_expiry', 'replicated_role', 'tables'), string_agg(a.attname || ' ' || format_type(a.atttypid, a.atttypmod), ',' ORDER BY a.attnum)
 	FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0
 	WHERE c.oid IN (SELECT d.objid FROM $members = 'pg_class'::regclass) OR c.reltype = 'paxos_result'::regtype GROUP BY c.oid
 	END

@@ -9,8 +9,8 @@ use Test::More;
 my $page = PaxosCluster::Node::slurp("$FindBin::RealBin/../../../docs/coordination.md");
 $page =~ s/^## Locks\n.*?(?=^## Privileges)//ms or die "docs/coordination.md has other sections\n";
 my @blocks = $page =~ /^```sql\n(.*?)^```/msg;
-is(scalar @blocks, 4, 'four blocks are there');
-my ($kinds, $rows, $grants, $guard) = @blocks;
+is(scalar @blocks, 6, 'six blocks are there');
+my ($kinds, $rows, $keys, $expiring, $grants, $guard) = @blocks;
 
 my $c = PaxosCluster->new(nodes => 3);
 $c->await_followers;
@@ -31,6 +31,12 @@ is($n2->sql('SELECT host FROM worker'), 'db1', 'a row that belongs to a session'
 $s->close;
 $n3->poll_sql('SELECT count(*) = 0 FROM worker');
 pass('goes with it');
+
+# ---- keys and rows that expire ----
+like($n2->sql($keys), qr/^t\nt\nleader\|\d+\|\ncode\|\|\d{4}-/, 'a key with a lease, and one with a time to live');
+$n2->sql("$expiring INSERT INTO login VALUES ('a', now())");
+$n3->poll_sql("SELECT NOT EXISTS (TABLE login) AND paxos_kv_get('leader') IS NULL");
+pass('the first goes with its connection, and a row with its time');
 
 # ---- a condition that is checked where the change is made ----
 $id = $n2->sql('SELECT paxos_session_open()');

@@ -13,6 +13,7 @@ sub calls { my ($database) = @_; return join ' ', map { $_->try('SELECT public.s
 
 my $closes = q{REVOKE ALL ON SCHEMA public FROM PUBLIC; CREATE FUNCTION salary() RETURNS int LANGUAGE sql SECURITY DEFINER RETURN 5000};
 my $reads_kv = q{SELECT has_table_privilege('app', 'paxos.kv', 'SELECT')};
+my $reads_expiry = $reads_kv =~ s/kv/kv_expiry/r;
 
 $n1->sql('CREATE ROLE guest LOGIN; CREATE ROLE app LOGIN');
 $n1->sql('SET paxos.ddl = tables; CREATE DATABASE payroll OWNER app');
@@ -32,6 +33,7 @@ is(calls('of_local'), '42501 42501 42501', 'and in the copy of a local template'
 $n3->sql('CREATE TABLE t (id serial PRIMARY KEY); INSERT INTO t DEFAULT VALUES', database => 'payroll', user => 'app');
 is(everywhere('SELECT count(*) FROM t', database => 'payroll'), '1 1 1', 'the nodes need no privilege on it');
 is(everywhere($reads_kv, database => 'payroll'), 't t t', 'the owner can dump the new paxos.kv');
+is(everywhere($reads_expiry, database => 'payroll'), 't t t', 'and its times to live');
 
 $n1->sql('CREATE DATABASE open_copy TEMPLATE payroll OWNER app');
 is(calls('open_copy') . ' ' . everywhere($reads_kv, database => 'open_copy'), '42501 42501 42501 t t t', 'a copy has the privileges of a replicated template');

@@ -38,6 +38,7 @@ my %guarded = (
 	paxos_cas => q{'secret', '{"id": 1}', '{"v": "x"}', '{"v": "y"}'},
 	paxos_changes => q{'secret', 0},
 	paxos_delete_if => q{'secret', '{"id": 1}', '{}'},
+	paxos_expire_rows => q{'secret', 'v'},
 	paxos_insert_if_not_exists => q{'secret', '{"id": 1}'},
 	paxos_kv_cas => q{'k', '1', '2'},
 	paxos_kv_delete => q{'k'},
@@ -98,12 +99,12 @@ decide unusable => 'paxos_position';
 # ---- tables and views ----
 
 decide hidden => qw(
-  acceptor becoming change configuration former_member journal_file keeper kv kv_version kv_versions lock locks log log_entry logical_progress member_memory node
+  acceptor becoming change configuration former_member journal_file keeper kv kv_expiry kv_version kv_versions lock locks log log_entry logical_progress member_memory node
   notification ordered_sequence prepared recorded replicated replicated_database replicated_subscription replicated_subscription_state request sequence_range
   dropped_database dropped_role further_database role_order
   session sessions set_part setting subscription unchecked_not_null verification window zone_files);
 decide readable => qw(
-  activity alarms changes_kept cluster conversion_progress large_object latencies lock_waits members object objects parallel_apply replicated_role snapshot_progress stat_activity stats status tables
+  activity alarms changes_kept cluster conversion_progress expiring_tables large_object latencies lock_waits members object objects parallel_apply replicated_role snapshot_progress stat_activity stats status tables
   cluster_databases databases server_database unportable_definitions);
 decide empty => qw(subscriptions);
 
@@ -265,7 +266,7 @@ is($n->sql("SELECT string_agg(proname, ' ' ORDER BY proname) FROM pg_proc o $mem
 	'check_drop check_setting claim_any_invitation claim_invitation close_invitation fetch_settings form_contents redeem_invitation role_definitions shared_settings snapshot_objects snapshot_open snapshot_parts snapshot_read',
 	'no other function is SECURITY DEFINER');
 is($n->sql("SELECT string_agg(proname, ' ' ORDER BY proname) FROM (SELECT proname FROM pg_proc o $members GROUP BY 1 HAVING count(*) > 1) f"),
-	'emit_message paxos_alter_member paxos_cancel_backend paxos_demote_member paxos_promote_member paxos_remove_member paxos_terminate_backend paxos_transfer_leadership', 'no other overload has inherited a decision');
+	'emit_message paxos_alter_member paxos_cancel_backend paxos_demote_member paxos_kv_cas paxos_kv_put paxos_promote_member paxos_remove_member paxos_terminate_backend paxos_transfer_leadership', 'no other overload has inherited a decision');
 is(join(' ', grep { !$seen{$_} } sort keys %decision), '', 'every decision is about an object that exists');
 is($n->sql("SELECT v, paxos_holds($token) FROM secret"), "$secret|t", 'nothing has been changed');
 

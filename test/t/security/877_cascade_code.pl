@@ -51,9 +51,9 @@ SQL
 my $safe = 'pg_catalog, pg_temp';
 my $rule = 'CREATE RULE r AS ON DELETE TO child DO ALSO';
 is(noted("$rule WITH i AS (INSERT INTO audit VALUES (1)) SELECT", 'CASCADE'),
-	"bob: $safe\npostgres: $safe", 'a trigger that the WITH of a rule fires runs as the owner of its table');
+	"bob: pg_catalog, public, pg_temp\npostgres: $safe", 'a trigger that the WITH of a rule fires runs as the owner of its table');
 is(noted("$rule WITH i AS (INSERT INTO audit VALUES (2)) DELETE FROM audit WHERE id = 1", 'CASCADE'),
-	"bob: $safe\npostgres: $safe", 'also if the rule itself changes rows');
+	"bob: pg_catalog, public, pg_temp\npostgres: $safe", 'also if the rule itself changes rows');
 is(noted("$rule SELECT set_config('search_path', 'public', false)", 'CASCADE'),
 	"postgres: $safe", "a rule's setting does not reach the triggers of another owner");
 is(noted('ALTER TABLE child ALTER p SET DEFAULT set_path()', 'SET DEFAULT'),

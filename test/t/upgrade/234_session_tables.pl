@@ -35,7 +35,7 @@ $n3->sql("SELECT paxos_session_open('1 day')");
 $n1->sql('SELECT paxos_remove_member($$3$$)');
 $n3->poll_sql("SELECT state = 'removed' FROM paxos.status");
 $n3->sql('SELECT paxos_leave_cluster()');
-is($n3->sql('SELECT (SELECT count(*) FROM paxos.session) + (SELECT count(*) FROM paxos.keeper), (SELECT string_agg(relid::text, $$ $$ ORDER BY table_id) FROM paxos.tables)'), '0|paxos.kv paxos.keeper paxos.session paxos.lock paxos.subscription paxos.kv_version', 'who leaves keeps the tables, empty');
+is($n3->sql('SELECT (SELECT count(*) FROM paxos.session) + (SELECT count(*) FROM paxos.keeper), (SELECT string_agg(relid::text, $$ $$ ORDER BY table_id) FROM paxos.tables)'), '0|paxos.kv paxos.keeper paxos.session paxos.lock paxos.subscription paxos.kv_version paxos.kv_expiry', 'who leaves keeps the tables, empty');
 
 # ---- and coming back, by a copy --------------------------------------------------------------------
 $_->sql('SELECT paxos_truncate_log(0)') for $n1, $n2;
