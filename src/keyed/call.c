@@ -31,6 +31,7 @@
 #include "keyed/recheck.h"
 #include "keyed/submit.h"
 #include "leases/fence.h"
+#include "leases/kv_expiry.h"
 #include "replicated/turn.h"
 #include "session/wait.h"
 #include "tables/readable.h"
@@ -51,6 +52,7 @@ typedef struct Run
 	MemoryContext context;
 	const pg_uuid_t *request_id; /* or NULL */
 	uint64 digest;               /* with that */
+	bool expires;                /* a key gets a lease or a time to live */
 } Run;
 
 /* ---- operations ---- */
@@ -239,6 +241,8 @@ run_in_transaction(void *arg)
 	{
 		open_call(call);
 		paxos_call_execute(call);
+		if (run->expires)
+			paxos_kv_expiry_set(call->fcinfo, call->request_arg + 1, call->result.applied);
 		close_call(call, NoLock);
 		call->result.call = run->digest;
 		if (run->request_id != NULL)
@@ -280,6 +284,7 @@ paxos_call_run(PaxosCall *call)
 	PreventCommandIfParallelMode(call->function);
 	PreventCommandIfReadOnly(call->function);
 	paxos_require_tables();
+	run.expires = paxos_kv_expiry_wanted(fcinfo, call->request_arg + 1);
 	if (!PG_ARGISNULL(call->request_arg))
 	{
 		run.request_id = PG_GETARG_UUID_P(call->request_arg);
@@ -293,7 +298,7 @@ paxos_call_run(PaxosCall *call)
 				  !paxos_writeset_pending() && !paxos_capture_local();
 	if (!call->alone)
 		run_in_transaction(&run);
-	else if (!try_fast_path(&run))
+	else if (run.expires || !try_fast_path(&run))
 	{
 		ErrorData *error = paxos_repeat_call(query, run_in_transaction, &run);
 
