@@ -60,13 +60,13 @@ SELECT op, new FROM show(:since, prefix => 'l/', condition => '$.n > 2 && $.n < 
 SELECT op, new FROM show(:since, condition => '$.n');
 
 -- a key means the same however it is spelled
-CREATE TABLE spelled (id bigint, tenant uuid, at timestamptz, code char(4), doc jsonb, PRIMARY KEY (id, tenant)) USING paxos;
+CREATE TABLE spelled (id bigint, tenant uuid, at timestamptz(0), code char(4), doc jsonb, PRIMARY KEY (id, tenant)) USING paxos;
 SELECT paxos_record_changes('spelled', '1 hour') AS spelled \gset
 INSERT INTO spelled VALUES (42, 'aaaaaaaa-0000-0000-0000-000000000000', '2027-01-01 12:00+00', 'ab', '{"a": 1, "b": 2}'),
     (43, 'bbbbbbbb-0000-0000-0000-000000000000', NULL, '12', '"x"');
 SELECT k, (SELECT string_agg(new->>'id', ' ') FROM paxos_changes('spelled', :spelled, key => k)) AS ids
 FROM unnest(ARRAY['{"id": "42"}', '{"id": 42.0}', '{"id": 42.4}', '{"id": 42, "tenant": "AAAAAAAA000000000000000000000000"}',
-    '{"at": "2027-01-01 13:00+01"}', '{"at": null}', '{"code": "ab"}', '{"code": 12}', '{"doc": {"a": 1}}', '{"doc": "x"}', '{}']::jsonb[]) k;
+    '{"at": "2027-01-01 13:00:00.1+01"}', '{"at": null}', '{"code": "ab"}', '{"code": 12}', '{"doc": {"a": 1}}', '{"doc": "x"}', '{}']::jsonb[]) k;
 SELECT op FROM paxos_changes('spelled', :spelled, key => '{"idd": 42}');
 SELECT op FROM paxos_changes('spelled', :spelled, key => '{"id": "x"}');
 SELECT op FROM paxos_changes('spelled', :spelled, key => '42');

@@ -2,7 +2,7 @@
  * watched_key.c
  *	  The argument "key" of paxos_changes(), which means the same however a client spells its values.
  *
- * A value is read by its column's type, and written as the images of rows have it.  Images are not read by the type, because older
+ * A value is read by its column's type, rounded like any key, and written as the images of rows have it.  Images are not read by the type, because older
  * ones may be of another.  Strings are the exception: any text can be read as one, and different ones can be equal.
  *
  * No state.
@@ -31,7 +31,7 @@ typedef struct WatchedColumn
 } WatchedColumn;
 
 static Datum
-read_scalar(Oid type, JsonbValue *scalar)
+read_scalar(Oid type, int32 typmod, JsonbValue *scalar)
 {
 	Jsonb *json = JsonbValueToJsonb(scalar);
 	Oid input;
@@ -42,7 +42,7 @@ read_scalar(Oid type, JsonbValue *scalar)
 								scalar->type == jbvString
 									? pnstrdup(scalar->val.string.val, scalar->val.string.len)
 									: JsonbToCString(NULL, &json->root, VARSIZE(json)),
-								parameter, -1);
+								parameter, typmod);
 }
 
 /* Equal numbers are equal in jsonb, also where one is no integer's text. */
@@ -61,6 +61,7 @@ watch_column(Relation rel, const JsonbValue *name, JsonbValue *value)
 	AttrNumber attnum = get_attnum(RelationGetRelid(rel), attname);
 	Jsonb *given = JsonbValueToJsonb(value);
 	Form_pg_attribute att;
+	int32 typmod;
 	StringInfoData object;
 
 	if (attnum <= 0)
@@ -68,20 +69,23 @@ watch_column(Relation rel, const JsonbValue *name, JsonbValue *value)
 						errmsg("column \"%s\" of table \"%s\" does not exist", attname,
 							   RelationGetRelationName(rel))));
 	att = TupleDescAttr(RelationGetDescr(rel), attnum - 1);
-	*column = (WatchedColumn){*name, NULL, getBaseType(att->atttypid), att->attcollation};
+	typmod = att->atttypmod;
+	*column = (WatchedColumn){*name, NULL, getBaseTypeAndTypmod(att->atttypid, &typmod),
+							  att->attcollation};
 	if (!is_as_in_images(column->type, value) && TypeCategory(column->type) == TYPCATEGORY_STRING &&
 		OidIsValid(lookup_type_cache(column->type, TYPECACHE_CMP_PROC)->cmp_proc))
 	{
-		column->string = read_scalar(column->type, value);
+		column->string = read_scalar(column->type, -1, value);
 		return column;
 	}
 	initStringInfo(&object);
 	appendStringInfoChar(&object, '{');
 	escape_json(&object, attname);
-	appendStringInfo(&object, ":%s}",
-					 is_as_in_images(column->type, value)
-						 ? JsonbToCString(NULL, &given->root, VARSIZE(given))
-						 : paxos_value_json(column->type, read_scalar(column->type, value)));
+	appendStringInfo(
+		&object, ":%s}",
+		is_as_in_images(column->type, value)
+			? JsonbToCString(NULL, &given->root, VARSIZE(given))
+			: paxos_value_json(column->type, read_scalar(column->type, typmod, value)));
 	column->contained = DatumGetJsonbP(DirectFunctionCall1(jsonb_in, CStringGetDatum(object.data)));
 	return column;
 }
@@ -117,7 +121,7 @@ matches(WatchedColumn *column, Jsonb *row)
 	return field != NULL && field->type == jbvString &&
 		   DatumGetInt32(FunctionCall2Coll(
 			   &lookup_type_cache(column->type, TYPECACHE_CMP_PROC_FINFO)->cmp_proc_finfo,
-			   column->collation, column->string, read_scalar(column->type, field))) == 0;
+			   column->collation, column->string, read_scalar(column->type, -1, field))) == 0;
 }
 
 bool
