@@ -29,7 +29,6 @@
 #include "keyed/call_fast.h"
 #include "keyed/call_sql.h"
 #include "keyed/recheck.h"
-#include "keyed/submit.h"
 #include "leases/fence.h"
 #include "leases/kv_expiry.h"
 #include "replicated/turn.h"
@@ -215,7 +214,6 @@ try_fast_path(const Run *run)
 		close_call(run->call, AccessShareLock);
 		if (!made)
 			return false;
-		paxos_begin_write(run->call->function);
 		if (paxos_call_submit(run->call, &command))
 			return true;
 	}

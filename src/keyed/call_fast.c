@@ -9,6 +9,7 @@
  */
 #include "postgres.h"
 
+#include "access/relation.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "utils/inval.h"
@@ -132,6 +133,10 @@ make_op(PaxosCallOp *op, PaxosKeyedOp *out)
 						  .conditions = op->conditions.at,
 						  .checked = op->checked};
 	paxos_known_look(out, op->table, op->rel);
+
+	/* The default of a later operation can take long. */
+	relation_close(op->rel, AccessShareLock);
+	op->rel = NULL;
 }
 
 bool

@@ -49,7 +49,7 @@ $n1->sql(q{SELECT paxos_upsert('person', '{"id": 3, "name": "c", "card": "public
 is(feed('person', $since), qq($visible\n{"id": 3, "card": "public", "name": "c", "town": null}), 'nor does a new column of that name');
 
 like(as_clerk('SELECT current FROM paxos_outcome(' . request(1) . ')'), qr/^\{"id": 1(?!.*secret)/, 'paxos_outcome() leaves the dropped column out');
-like(as_clerk(q{SELECT current FROM paxos_insert_if_not_exists('person', '{"id": 9}', } . request(1) . ')'),
+like(as_clerk(q|SELECT current FROM paxos_upsert('person', '{"id": 1, "name": "a\"},", "card": {"k": ["secret", "}"]}, "town": "ulm"}', | . request(1) . ') LIMIT 1'),
 	qr/^\{"id": 1(?!.*secret)/, 'so does a call that repeats the request id');
 is(as_clerk('SELECT current FROM paxos_outcome(' . request(2) . ')'), '{"id": 3, "card": "public", "name": "c", "town": null}', 'a later result is complete');
 $n1->sql('GRANT SELECT ON person TO clerk');

@@ -10,7 +10,8 @@ my ($n) = $c->nodes;
 my $icu = 'COLLATE "en-x-icu"';
 plan skip_all => 'needs ICU' if !$n->try("SELECT '' $icu")->{ok};
 $n->sql(<<"SQL");
-CREATE TABLE gate (id serial PRIMARY KEY, v text DEFAULT pg_advisory_xact_lock_shared(1)::text) USING paxos;
+CREATE FUNCTION pause() RETURNS text PARALLEL SAFE LANGUAGE plpgsql AS 'BEGIN RETURN pg_advisory_xact_lock_shared(1); END';
+CREATE TABLE gate (id serial PRIMARY KEY, v text DEFAULT pause()) USING paxos;
 CREATE TABLE hot (id int PRIMARY KEY, b text $icu) USING paxos;
 INSERT INTO hot VALUES (1, 'b');
 SQL
