@@ -1,7 +1,5 @@
-# Pipelines of the extended protocol: several writing functions in one are several
-# transactions, and an error after one of them does not seem to take it back
-# (guards XACT_FLAGS_NEEDIMMEDIATECOMMIT in keyed/functions.c); after a statement that
-# is still open, a writing function is refused.
+# Pipelines of the extended protocol: the writing functions in one are part of its
+# transaction.  Only a call that is followed by a Sync takes the fast path (src/keyed/call.c).
 use strict;
 use warnings;
 use PaxosCluster;
@@ -32,5 +30,13 @@ is($n->sql("SELECT paxos_kv_get('a')"), 3, 'rolls it back');
 like(pipeline("INSERT INTO plain VALUES (2)", "SELECT paxos_kv_put('a', '5')"), qr/ERROR: +cannot change consensus tables and local tables/,
 	'after an open statement it is part of that transaction');
 is($n->sql("SELECT paxos_kv_get('a'), count(*) FROM plain"), '3|0', 'and neither is done');
+
+# On an absent row, only the fast path has a slot.
+my $script = "$n->{dir}/call.sql";
+open my $file, '>', $script or die "$script: $!";
+print $file qq{\\set k 7\nSELECT slot FROM paxos_kv_delete(:k) \\gset\n\\set one :slot / :slot\n};
+close $file;
+like(scalar `$PaxosCluster::BINDIR/pgbench -h 127.0.0.1 -p $n->{port} -U postgres -n -f $script -t 8 -M $_ postgres 2>&1`,
+	qr{processed: 8/8}, "a call with a parameter and a Sync takes the fast path: $_") for qw(extended prepared);
 
 done_testing;
