@@ -23,7 +23,6 @@
 #include "keyed/submit.h"
 #include "keyed/sum.h"
 #include "leases/fence.h"
-#include "replicated/database.h"
 #include "session/wait.h"
 #include "tables/restriction.h"
 
@@ -33,25 +32,18 @@ inserts(PaxosVerb verb)
 	return verb == PAXOS_VERB_INSERT || verb == PAXOS_VERB_INSERT_NEW || verb == PAXOS_VERB_UPSERT;
 }
 
-/* Would the learner have to fire a trigger, or to run code that only the origin may?  The key is never among the sets. */
+/* Could the operation concern a row that refers to its own?  The key is never among the sets. */
 static bool
-table_needs_origin(const PaxosCallOp *op)
+meets_foreign_key(const PaxosCallOp *op)
 {
-	Bitmapset *referred;
+	Bitmapset *referred = paxos_referred_columns(op->rel);
 
-	/* Version 1.1 accepts some of the tables that need their origin.  It has no replicated databases. */
-	if (op->rel->rd_rel->relkind != RELKIND_RELATION ||
-		(paxos_database_replicated() && paxos_needs_origin(op->rel)))
-		return true;
-	if (!paxos_only_by_writeset(op->rel))
-		return false;
-	referred = paxos_referred_columns(op->rel);
 	for (int i = 0; i < op->sets.n; i++)
 	{
 		if (bms_is_member(op->sets.at[i].attnum, referred))
 			return true;
 	}
-	return referred == NULL || op->verb == PAXOS_VERB_DELETE;
+	return referred != NULL && op->verb == PAXOS_VERB_DELETE;
 }
 
 /* What such a default does would have to be undone if the command fails. */
@@ -152,7 +144,8 @@ paxos_call_make_command(PaxosCall *call, PaxosCommand *command)
 		PaxosCallOp *op = paxos_call_op(call, i);
 
 		if (op->verb != PAXOS_VERB_HOLDS &&
-			(table_needs_origin(op) || uses_default_with_effect(op) || !settle_operands(op)))
+			(paxos_api_needs_origin(op->rel) || meets_foreign_key(op) ||
+			 uses_default_with_effect(op) || !settle_operands(op)))
 			return false;
 	}
 	if (!call->is_txn && n + n_fences == 1)

@@ -42,9 +42,11 @@
 #include "command/command.h"
 #include "ddl/catalog/definition.h"
 #include "keyed/columns.h"
+#include "replicated/database.h"
 #include "tables/composite.h"
 #include "tables/library.h"
 #include "tables/missing.h"
+#include "tables/restriction.h"
 #include "tables/table.h"
 #include "values/expression_write.h"
 #include "values/inner_types.h"
@@ -125,6 +127,7 @@ describe_column(PaxosApiColumn *c, Relation rel, Form_pg_attribute att, MemoryCo
 	Oid func;
 	bool is_varlena;
 
+	c->relid = RelationGetRelid(rel);
 	c->attnum = att->attnum;
 	c->dropped = att->attisdropped;
 	if (c->dropped)
@@ -308,6 +311,15 @@ paxos_api_open(Oid relid, Relation *rel)
 	return t;
 }
 
+/* Version 1.1 accepts some of the tables that need their origin.  It has no replicated databases. */
+bool
+paxos_api_needs_origin(Relation rel)
+{
+	return rel->rd_rel->relkind != RELKIND_RELATION ||
+		   (paxos_database_replicated() && paxos_needs_origin(rel)) ||
+		   (paxos_only_by_writeset(rel) && paxos_referred_columns(rel) == NULL);
+}
+
 PaxosApiColumn *
 paxos_api_column(PaxosApiTable *t, const char *name, int len)
 {
@@ -486,11 +498,22 @@ lock_sequences(PaxosApiTable *t)
 	CurrentResourceOwner = old;
 }
 
+/* A write set checks its values itself, and can have those of domains that no learner could check. */
 void
 paxos_api_put_value(PaxosColumn *out, PaxosApiColumn *c, Datum value)
 {
+	bool may_be_sent = true;
+
+	if (c->type >= FirstNormalObjectId)
+	{
+		Relation rel = relation_open(c->relid, NoLock);
+
+		may_be_sent = !paxos_api_needs_origin(rel);
+		relation_close(rel, NoLock);
+	}
 	paxos_api_put_text(out, c, paxos_fixed_output(&c->output, value));
-	(void) paxos_value_check_sent(c->type, c->typmod, value, out->text);
+	if (may_be_sent)
+		(void) paxos_value_check_sent(c->type, c->typmod, value, out->text);
 }
 
 static Datum

@@ -20,6 +20,7 @@ typedef struct PaxosApiColumn
 {
 	char name[NAMEDATALEN];
 	int name_len;
+	Oid relid;
 	AttrNumber attnum;
 	Oid type;
 	Oid base; /* the same without domains */
@@ -81,6 +82,9 @@ extern Node *(*paxos_api_replace_calls)(Node *expression);
  * if it is something else.  What is returned lives to the end of the transaction.
  */
 extern PaxosApiTable *paxos_api_open(Oid relid, Relation *rel);
+
+/* Would a learner have to fire a trigger for any operation on it, or to run code that only the origin may? */
+extern bool paxos_api_needs_origin(Relation rel);
 
 /* A column by its name, which need not end with a zero; NULL, or 42703: there is none. */
 extern PaxosApiColumn *paxos_api_column(PaxosApiTable *t, const char *name, int len);

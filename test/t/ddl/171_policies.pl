@@ -41,7 +41,7 @@ is($c->same_everywhere("SELECT string_agg(id || body, ' ' ORDER BY id) FROM lett
 $n[2]->fails($as . "INSERT INTO letter VALUES (8, 'b')", '42501', qr/violates row-level security policy for table "letter"/, "nothing of another's");
 $n[2]->fails("SET ROLE boss; INSERT INTO letter VALUES (100, 'b')", '42501', qr/violates row-level security/, 'WITH CHECK');
 unlike($n[2]->sql($as . "EXPLAIN UPDATE letter SET body = 'x' WHERE id = 1"), qr/Paxos/, 'no statement has the keyed form');
-$n[2]->fails($as . q{SELECT paxos_upsert('letter', jsonb_build_object('id', 8))}, '42501', qr/violates row-level security/, 'a function obeys them');
+$n[2]->fails($as . q{SELECT paxos_upsert('letter', jsonb_build_object('id', 8, 'tenant', 'b'))}, '42501', qr/violates row-level security/, 'a function obeys them');
 $n[2]->sql("ALTER TABLE letter OWNER TO keeper");
 $n[2]->sql("ALTER TABLE letter FORCE ROW LEVEL SECURITY");
 is($n[0]->sql_after_barrier("SET app.tenant = 'a'; SET ROLE keeper; SELECT count(*) FROM letter"), 3, 'FORCE: the owner, too');
