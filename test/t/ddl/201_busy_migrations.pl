@@ -26,20 +26,14 @@ $c->await_equal;
 
 # Some 20 changes a second each, until they are told to stop.  The functions begin anew by themselves
 # when the definition has changed.
-my $writer = <<'SQL';
-CREATE PROCEDURE write_on() LANGUAGE plpgsql AS $$
-DECLARE n int := 0;
-BEGIN
-  WHILE NOT EXISTS (SELECT FROM stop) LOOP
-    ASSERT (paxos_update_if('hot', jsonb_build_object('id', n % 100 + 1), '{"a +=": 1}', '{}')).applied;
-    COMMIT;
-    n := n + 1;
-    PERFORM pg_sleep(0.04);
-  END LOOP;
-  RAISE NOTICE 'changed %', n;
-END$$;
-CALL write_on();
+my $round = $n[0]->write_script(<<'SQL') . '.in';
+SELECT applied::int AS done FROM paxos_update_if('hot', jsonb_build_object('id', :n % 100 + 1), '{"a +=": 1}', '{}') \gset
+SELECT :n + :done AS n, NOT EXISTS (SELECT FROM stop) AS more FROM pg_sleep(0.04) \gset
+\if :more
+	\i :round
+\endif
 SQL
+my $writer = "\\set n 0\n\\set round $round\n\\i :round\n\\warn changed :n\n";
 my @writers = map { $_->start_sql($writer) } @n[0, 1];
 $n[2]->poll_sql('SELECT sum(a) > 20 FROM hot');
 

@@ -97,7 +97,8 @@ $_->close for $owner, $app;
 ($owner, $app) = ($n1->session, $n2->session(user => 'app'));
 guard_passes('on all nodes');
 
-$app->query('CREATE TABLE pause (id int PRIMARY KEY, x text DEFAULT pg_advisory_xact_lock_shared(5)::text)');
+$app->query(q{CREATE FUNCTION waited() RETURNS text PARALLEL SAFE LANGUAGE plpgsql AS 'BEGIN RETURN pg_advisory_xact_lock_shared(5); END'});
+$app->query('CREATE TABLE pause (id int PRIMARY KEY, x text DEFAULT waited())');
 $n1->sql('GRANT ALL ON t TO app');
 $c->await_equal;
 my $gate = $n2->session;
