@@ -134,8 +134,8 @@ use_first_nodes();
 $shards[0]->cut([1], [ 2, 3 ]);
 $shards[0]->node(1)->sql(q{ALTER SYSTEM SET paxos.statement_timeout = '1s'; SELECT pg_reload_conf()});
 $shards[0]->node(1)->poll_sql('SHOW paxos.statement_timeout', '1s');
+await_failover($shards[0]);    # until then, the node can have a read lease
 like($app->query("SELECT FROM account WHERE id = $pair[0]"), qr/ERROR:  57P03/, 'a connection stays with a node that is cut off');
-await_failover($shards[0]);
 is($app->query("SELECT postgres_fdw_disconnect_all(); SELECT balance FROM account WHERE id = $pair[0]"), "t\n100", 'a new one skips it');
 $shards[0]->node(1)->sql('ALTER SYSTEM RESET paxos.statement_timeout; SELECT pg_reload_conf()');
 $shards[0]->node(1)->poll_sql('SHOW paxos.statement_timeout', '2min');
