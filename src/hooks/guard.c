@@ -412,7 +412,10 @@ route_statement(PaxosUtility *u)
 	}
 	if (paxos_subscription_statement(u))
 		return;
-	paxos_serial_prepare(u);
+
+	/* A sequence that has become an object would keep its table from becoming local (ddl/origin/partition.c). */
+	if (!paxos_creates_local_table(parse))
+		paxos_serial_prepare(u);
 	paxos_unpublished_check(parse);
 	if (paxos_extension_create(u) || paxos_extension_statement(u) || paxos_member_change(u) ||
 		paxos_object_statement(u) || paxos_policy_statement(u) || paxos_alter_statement(u))

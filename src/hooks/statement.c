@@ -150,6 +150,15 @@ effective_am_is_paxos(const char *given)
 	return strcmp(given ? given : default_table_access_method, AM_NAME) == 0;
 }
 
+bool
+paxos_creates_local_table(const Node *parse)
+{
+	const CreateStmt *stmt = (const CreateStmt *) parse;
+
+	return IsA(parse, CreateStmt) && stmt->partbound == NULL &&
+		   !effective_am_is_paxos(stmt->accessMethod);
+}
+
 /* A missing schema is no error yet: this node may still have to apply its creation. */
 static bool
 will_be_temporary(const RangeVar *name)

@@ -18,6 +18,9 @@ extern int paxos_truncating;
  */
 extern bool paxos_handle_statement(PaxosUtility *u);
 
+/* Is this a CREATE TABLE whose access method makes it local?  PARTITION OF does not count. */
+extern bool paxos_creates_local_table(const Node *parse);
+
 /*
  * Statements that may stand in a transaction that changes consensus tables: they
  * change nothing permanent of this node themselves.
