@@ -286,7 +286,10 @@ everywhere("SELECT to_regclass('bad') IS NULL", 't', 'the table is gone');
 $n1->sql(q{CREATE TABLE doubled (id serial PRIMARY KEY); ALTER TABLE doubled ALTER id SET DEFAULT nextval('doubled_id_seq') * 2});
 $n1->fails('ALTER TABLE doubled SET ACCESS METHOD paxos', '0A000', qr/serial column with another default/, 'other nodes would get a plain serial column');
 $n1->sql('DROP TABLE doubled');
-$n1->fails("CREATE TABLE alike (LIKE t INCLUDING ALL) USING paxos", '0A000', qr/sequence t_s_seq cannot be used/, 'LIKE: a serial column draws from the sequence of the other table');
+$n1->sql("CREATE TABLE alike (LIKE t INCLUDING ALL) USING paxos");
+is($n2->sql("INSERT INTO alike (u) VALUES ('a') RETURNING s + 1"), $n3->sql("SELECT nextval('t_s_seq')"),
+	'LIKE: a serial column draws from the sequence of the other table');
+$n1->sql('DROP TABLE alike');
 $n1->sql("ALTER TABLE t DROP COLUMN twice, DROP COLUMN s, ADD COLUMN s int, ADD COLUMN twice int GENERATED ALWAYS AS (s * 2) STORED");
 $n1->sql("CREATE TABLE alike (LIKE t INCLUDING ALL, more int) USING paxos");
 $c->same_everywhere("SELECT regexp_replace(paxos_table_definition('alike'), 'START WITH \\d+', '')", 'LIKE INCLUDING ALL');
