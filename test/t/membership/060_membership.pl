@@ -160,7 +160,10 @@ is($named, scalar(grep { $_->{ok} } @r), 'and what was told is so');
 # ---- sessions that wait on a node while it is removed ---------------------------------------
 # The learner stands still: what was chosen before is told when the node is none any more.  The
 # proposer stands still: what it has not taken is never sent, and no read is answered.  With local locks, the
-# write gets as far as the queue.
+# write gets as far as the queue.  Without a lease, the read has to ask.
+$n3->conf('paxos.lease_reads = off');
+$n3->reload;
+$n3->poll_sql('SHOW paxos.lease_reads', 'off');
 for my $worker ('learner', 'proposer')
 {
 	$n2->sql("SELECT paxos_transfer_leadership('" . id_of($n2) . "')");
