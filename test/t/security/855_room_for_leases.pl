@@ -17,7 +17,7 @@ sub await_keeper
 
 # ---- Calls that give up before their command is applied
 await_keeper();
-$alice->query(q{SET paxos.statement_timeout = '10ms'});
+$alice->query(q{SET paxos.row_locks = local; SET paxos.statement_timeout = '10ms'});    # or it would wait for the learner
 $node->held_back(sub { $alice->query(q{SELECT paxos_session_open('1h');} x 25) });
 is($node->sql_after_barrier('SELECT count(*) FROM paxos.session'), 18, 'they count toward the limit of their role');
 await_keeper();
