@@ -320,7 +320,7 @@ get_columns(PaxosReader *r, int *n, uint8 min_op, uint8 max_op, const Before *be
 static void
 put_table_id(StringInfo buf, int64 table_id)
 {
-	if (table_id == PAXOS_TABLE_ID_OF_1_5 && paxos_version_in_use() < PAXOS_VERSION_1_5)
+	if (table_id == PAXOS_TABLE_ID_OF_1_5 && !paxos_version_reached(PAXOS_VERSION_1_5))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("table paxos.kv_expiry cannot be used until all members run version 1.5"),

@@ -28,6 +28,13 @@ paxos_version_in_use(void)
 	return format_in_use;
 }
 
+/* Whatever has been decoded can be encoded again. */
+bool
+paxos_version_reached(int version)
+{
+	return true;
+}
+
 uint64
 paxos_stamp_for_definitions(void)
 {
