@@ -275,9 +275,11 @@ found(const void *argument)
 
 	/* It is part of a dump, which the owner of a database must be able to take and restore.  An older one can hold secrets. */
 	if (((const Task *) argument)->anew)
+	{
 		(void) query("GRANT SELECT, INSERT, UPDATE, DELETE ON paxos.kv TO pg_database_owner");
-	if (OidIsValid(paxos_internal_relid("kv_expiry")))
-		(void) query("GRANT SELECT, INSERT ON paxos.kv_expiry TO pg_database_owner");
+		if (OidIsValid(paxos_internal_relid("kv_expiry")))
+			(void) query("GRANT SELECT, INSERT ON paxos.kv_expiry TO pg_database_owner");
+	}
 	paxos_errand_commit();
 
 	/* As in a superuser's session, which is what the conversion is made for. */

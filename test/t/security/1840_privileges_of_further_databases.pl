@@ -38,9 +38,10 @@ is(everywhere($reads_expiry, database => 'payroll'), 't t t', 'and its times to 
 $n1->sql('CREATE DATABASE open_copy TEMPLATE payroll OWNER app');
 is(calls('open_copy') . ' ' . everywhere($reads_kv, database => 'open_copy'), '42501 42501 42501 t t t', 'a copy has the privileges of a replicated template');
 $n1->sql('DROP DATABASE open_copy');
-$n1->sql('REVOKE ALL ON paxos.kv FROM pg_database_owner', database => 'payroll');
+$n1->sql('REVOKE ALL ON paxos.kv, paxos.kv_expiry FROM pg_database_owner', database => 'payroll');
 $n1->sql('CREATE DATABASE closed_copy TEMPLATE payroll OWNER app');
 is(everywhere($reads_kv, database => 'closed_copy'), 'f f f', 'also if paxos.kv is closed in it');
+is(everywhere($reads_expiry, database => 'closed_copy'), 'f f f', 'with its times to live');
 
 # ---- a schema that is created for the extension ----
 my $may_use = q{SELECT has_schema_privilege('guest', extnamespace, 'USAGE') FROM pg_extension WHERE extname = 'paxos_ext'};
