@@ -12,9 +12,13 @@
 
 #include "access/xact.h"
 #include "catalog/pg_type.h"
+#include "commands/policy.h"
 #include "executor/spi.h"
+#include "miscadmin.h"
+#include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
+#include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 
 #include "base/error.h"
@@ -63,8 +67,8 @@ list_rows(const char *sql, int n_arguments, Oid *types, Datum *rows)
 	return DatumGetInt64(values[2]);
 }
 
-void
-paxos_expire_batch(PaxosExpiryPass *pass)
+static void
+delete_batch(PaxosExpiryPass *pass)
 {
 	bool is_kv = paxos_table_id(pass->table) == PAXOS_KV_EXPIRY_TABLE_ID;
 	const char *table = is_kv ? "paxos.kv" : paxos_qualified_name(pass->table);
@@ -92,6 +96,24 @@ paxos_expire_batch(PaxosExpiryPass *pass)
 	pass->passed += found - deleted;
 	pass->has_deleted |= deleted > 0;
 	pass->is_over = found < pass->batch;
+}
+
+Oid
+paxos_expiry_policy(Oid table)
+{
+	return get_relation_policy_oid(table, "paxos_expiry", true);
+}
+
+/* Since the pass has begun, the table may have got another owner, or another rule of expiry, or none. */
+void
+paxos_expire_batch(PaxosExpiryPass *pass)
+{
+	LockRelationOid(pass->table, AccessShareLock);
+	if (paxos_expiry_policy(pass->table) == pass->policy && get_rel_relkind(pass->table) != '\0' &&
+		paxos_ddl_owner_of(pass->table) == GetUserId())
+		delete_batch(pass);
+	else
+		pass->is_over = true;
 }
 
 void

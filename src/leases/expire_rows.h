@@ -10,6 +10,9 @@
 /* Is pg_restore connected to this database on any node?  Runs a transaction, as a superuser. */
 extern bool paxos_restore_is_running(void);
 
+/* What paxos_expire_rows() has created for the table, or InvalidOid. */
+extern Oid paxos_expiry_policy(Oid table);
+
 /* Deletes the next batch, and advances the pass. */
 extern void paxos_expire_batch(PaxosExpiryPass *pass);
 

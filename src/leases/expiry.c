@@ -18,6 +18,7 @@
 #include "utils/snapmgr.h"
 
 #include "base/alarm.h"
+#include "leases/expire_rows.h"
 #include "leases/expiry.h"
 #include "leases/sweep.h"
 #include "leases/sweep_jobs.h"
@@ -105,6 +106,7 @@ read_tables(void)
 			append(e);
 		}
 		e->pass.column = *DatumGetName(values[1]);
+		e->pass.policy = paxos_expiry_policy(e->pass.table);
 		listed = lappend(listed, e);
 	}
 	foreach (lc, tables)

@@ -31,6 +31,7 @@ typedef struct PaxosExpiryPass
 {
 	Oid table;
 	NameData column;
+	Oid policy;           /* which names the column; none for paxos.kv_expiry */
 	bool may_be_restored; /* pg_restore may not have created all that a deletion must affect */
 	int batch;            /* rows in the next transaction */
 	px_usec batch_us;     /* what the last one took */

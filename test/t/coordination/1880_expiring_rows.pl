@@ -90,6 +90,25 @@ await_ids('part', '98 99 100', 'a partitioned table');
 is($n1->sql(ids('archive')), 7, 'a table that is like it keeps its rows');
 $n1->fails('ALTER TABLE ticket DROP "Valid until"', '2BP01', qr/depend/, 'the column is not dropped by accident');
 
+# The first batch waits in a trigger, and the call waits for it.  No later batch deletes by the former rule.
+$n1->sql(<<'END', %alice);
+CREATE TABLE draft (id int PRIMARY KEY, until timestamptz, never timestamptz) USING paxos;
+CREATE FUNCTION pause() RETURNS trigger LANGUAGE plpgsql AS $$
+BEGIN
+	WHILE old.id = 1 AND NOT EXISTS (SELECT FROM pg_locks WHERE relation = TG_RELID AND NOT granted) LOOP PERFORM pg_sleep(0.001); END LOOP;
+	RETURN old;
+END $$;
+CREATE TRIGGER pause BEFORE DELETE ON draft FOR EACH ROW EXECUTE FUNCTION pause();
+SELECT paxos_expire_rows('draft', 'until');
+INSERT INTO draft SELECT i, now() FROM generate_series(1, 100) i;
+END
+$leader = $c->await_leader;
+$leader->poll_sql("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'", 1);
+my $kept = $leader->sql("BEGIN; LOCK draft; SELECT paxos_expire_rows('draft', 'never'); SELECT count(*) FROM draft; COMMIT") =~ s/\s//gr;
+$leader->poll_sql("SELECT count(*) FROM pg_stat_activity WHERE backend_type ~ 'sweeper'", 0);
+is($leader->sql('SELECT count(*) FROM draft'), $kept, 'a pass ends when the rule changes');
+$n1->sql('DROP TABLE draft');
+
 # ---- a join, and a failover ----
 my $n4 = $c->add_newcomer('n4', cut => -1, roles => [qw(alice bob)]);
 $c->await_leader->sql("SELECT paxos_transfer_leadership('n4')");
