@@ -67,6 +67,9 @@ INSERT INTO spelled VALUES (42, 'aaaaaaaa-0000-0000-0000-000000000000', '2027-01
 SELECT k, (SELECT string_agg(new->>'id', ' ') FROM paxos_changes('spelled', :spelled, key => k)) AS ids
 FROM unnest(ARRAY['{"id": "42"}', '{"id": 42.0}', '{"id": 42.4}', '{"id": 42, "tenant": "AAAAAAAA000000000000000000000000"}',
     '{"at": "2027-01-01 13:00:00.1+01"}', '{"at": null}', '{"code": "ab"}', '{"code": 12}', '{"doc": {"a": 1}}', '{"doc": "x"}', '{}']::jsonb[]) k;
+ALTER TABLE spelled ADD peers uuid[];
+UPDATE spelled SET peers = ARRAY[tenant];
+SELECT op, new->'id' AS id FROM paxos_changes('spelled', :spelled, key => '{"peers": ["BBBBBBBB000000000000000000000000"]}') WHERE op = 'U';
 SELECT op FROM paxos_changes('spelled', :spelled, key => '{"idd": 42}');
 SELECT op FROM paxos_changes('spelled', :spelled, key => '{"id": "x"}');
 SELECT op FROM paxos_changes('spelled', :spelled, key => '42');

@@ -18,6 +18,7 @@
 #include "utils/typcache.h"
 
 #include "feed/watched_key.h"
+#include "keyed/json.h"
 #include "values/row_json.h"
 #include "values/value_text.h"
 
@@ -31,26 +32,22 @@ typedef struct WatchedColumn
 } WatchedColumn;
 
 static Datum
-read_scalar(Oid type, int32 typmod, JsonbValue *scalar)
+read_value(Oid type, int32 typmod, JsonbValue *value)
 {
-	Jsonb *json = JsonbValueToJsonb(scalar);
 	Oid input;
 	Oid parameter;
 
 	getTypeInputInfo(type, &input, &parameter);
-	return OidInputFunctionCall(input,
-								scalar->type == jbvString
-									? pnstrdup(scalar->val.string.val, scalar->val.string.len)
-									: JsonbToCString(NULL, &json->root, VARSIZE(json)),
-								parameter, typmod);
+	return OidInputFunctionCall(input, paxos_json_input_text(type, value), parameter, typmod);
 }
 
 /* Equal numbers are equal in jsonb, also where one is no integer's text. */
 static bool
 is_as_in_images(Oid type, const JsonbValue *value)
 {
-	return value->type == jbvNull || value->type == jbvBinary || type == JSONOID ||
-		   type == JSONBOID || (value->type == jbvNumeric && paxos_is_integer(type));
+	return value->type == jbvNull || (value->type == jbvBinary && !type_is_array(type)) ||
+		   type == JSONOID || type == JSONBOID ||
+		   (value->type == jbvNumeric && paxos_is_integer(type));
 }
 
 static WatchedColumn *
@@ -75,17 +72,16 @@ watch_column(Relation rel, const JsonbValue *name, JsonbValue *value)
 	if (!is_as_in_images(column->type, value) && TypeCategory(column->type) == TYPCATEGORY_STRING &&
 		OidIsValid(lookup_type_cache(column->type, TYPECACHE_CMP_PROC)->cmp_proc))
 	{
-		column->string = read_scalar(column->type, -1, value);
+		column->string = read_value(column->type, -1, value);
 		return column;
 	}
 	initStringInfo(&object);
 	appendStringInfoChar(&object, '{');
 	escape_json(&object, attname);
-	appendStringInfo(
-		&object, ":%s}",
-		is_as_in_images(column->type, value)
-			? JsonbToCString(NULL, &given->root, VARSIZE(given))
-			: paxos_value_json(column->type, read_scalar(column->type, typmod, value)));
+	appendStringInfo(&object, ":%s}",
+					 is_as_in_images(column->type, value)
+						 ? JsonbToCString(NULL, &given->root, VARSIZE(given))
+						 : paxos_value_json(column->type, read_value(column->type, typmod, value)));
 	column->contained = DatumGetJsonbP(DirectFunctionCall1(jsonb_in, CStringGetDatum(object.data)));
 	return column;
 }
@@ -121,7 +117,7 @@ matches(WatchedColumn *column, Jsonb *row)
 	return field != NULL && field->type == jbvString &&
 		   DatumGetInt32(FunctionCall2Coll(
 			   &lookup_type_cache(column->type, TYPECACHE_CMP_PROC_FINFO)->cmp_proc_finfo,
-			   column->collation, column->string, read_scalar(column->type, -1, field))) == 0;
+			   column->collation, column->string, read_value(column->type, -1, field))) == 0;
 }
 
 bool

@@ -70,8 +70,6 @@ append_element(StringInfo out, const char *text)
 	appendStringInfoChar(out, '"');
 }
 
-static char *input_text(Oid type, JsonbValue *v);
-
 static bool
 is_json(Oid type)
 {
@@ -104,7 +102,7 @@ append_array(StringInfo out, Oid element, JsonbContainer *array)
 		else if (nests && v->type == jbvBinary && JsonContainerIsArray(v->val.binary.data))
 			append_array(out, element, v->val.binary.data);
 		else
-			append_element(out, input_text(base, v));
+			append_element(out, paxos_json_input_text(base, v));
 	}
 	appendStringInfoChar(out, '}');
 }
@@ -131,7 +129,7 @@ append_record(StringInfo out, Oid type, JsonbContainer *object)
 		v = getKeyJsonValueFromContainer(object, name, (int) strlen(name), NULL);
 		n_found += v != NULL;
 		if (v != NULL && v->type != jbvNull)
-			append_element(out, input_text(getBaseType(field->atttypid), v));
+			append_element(out, paxos_json_input_text(getBaseType(field->atttypid), v));
 	}
 	appendStringInfoChar(out, ')');
 	if (n_found != JsonContainerSize(object))
@@ -150,13 +148,13 @@ append_hstore(StringInfo out, JsonbContainer *object)
 	while (JsonbIteratorNext(&it, &v, true) == WJB_KEY)
 	{
 		appendStringInfoString(out, out->len > 0 ? "," : "");
-		append_element(out, input_text(TEXTOID, &v));
+		append_element(out, paxos_json_input_text(TEXTOID, &v));
 		appendStringInfoString(out, "=>");
 		(void) JsonbIteratorNext(&it, &v, true);
 		if (v.type == jbvNull)
 			appendStringInfoString(out, "NULL");
 		else
-			append_element(out, input_text(TEXTOID, &v));
+			append_element(out, paxos_json_input_text(TEXTOID, &v));
 	}
 }
 
@@ -190,9 +188,9 @@ container_text(Oid type, JsonbValue *v)
 	return out.data;
 }
 
-/* What the input function of a type, which is no domain, is to be given.  JSON does not tell 3.0 from 3. */
-static char *
-input_text(Oid type, JsonbValue *v)
+/* JSON does not tell 3.0 from 3. */
+char *
+paxos_json_input_text(Oid type, JsonbValue *v)
 {
 	if (is_json(type))
 		return json_text(v);
@@ -332,7 +330,7 @@ put_json(PaxosColumn *out, PaxosApiTable *t, PaxosApiColumn *c, JsonbValue *v, b
 		op = flag_of(c, v, false) ? PAXOS_COND_EQ : PAXOS_COND_NE;
 	else
 	{
-		text = v->type == jbvNull ? NULL : input_text(c->base, v);
+		text = v->type == jbvNull ? NULL : paxos_json_input_text(c->base, v);
 		if (compares)
 			op = condition_op(c, op, text == NULL);
 	}

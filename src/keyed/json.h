@@ -29,4 +29,7 @@ extern PaxosApiList paxos_api_sets_from_json(PaxosApiTable *t, const char *what,
 											 Jsonb *json, const PaxosApiList *key);
 extern PaxosApiList paxos_api_key_from_json(PaxosApiTable *t, Jsonb *json);
 
+/* What the input function of a type, which is no domain, is to be given for a value that is not null. */
+extern char *paxos_json_input_text(Oid type, JsonbValue *v);
+
 #endif /* PAXOS_KEYED_JSON_H */
