@@ -34,9 +34,9 @@ my $reader = $n[1]->held_back(sub {
 	return $pooled->start_sql("BEGIN; SET LOCAL paxos.read_consistency = session; SET LOCAL paxos.session_token = '$token'; SELECT n FROM counter; COMMIT", database => 'node2');
 });
 is($pooled->finish_sql($reader)->{out}, 7, 'SET LOCAL brings a token into one transaction');
-is($pooled->sql('SHOW paxos.read_consistency', database => 'node2'), 'local', '... and into no other');
-$n[2]->sql("ALTER ROLE postgres SET paxos.read_consistency = 'linearizable'");
-is($pooled->sql('SHOW paxos.read_consistency', database => 'node3'), 'linearizable', "a role's setting holds for all of its connections");
+is($pooled->sql('SHOW paxos.read_consistency', database => 'node2'), 'linearizable', '... and into no other');
+$n[2]->sql("ALTER ROLE postgres SET paxos.read_consistency = 'local'");
+is($pooled->sql('SHOW paxos.read_consistency', database => 'node3'), 'local', "a role's setting holds for all of its connections");
 
 # ---- a lock -------------------------------------------------------------------------------------------------------
 my $session = $pooled->sql('SELECT paxos_session_open()', database => 'node1');
