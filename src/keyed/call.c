@@ -24,6 +24,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/sql_function.h"
+#include "base/subtransaction.h"
 #include "base/text_digest.h"
 #include "base/version.h"
 #include "keyed/call_fast.h"
@@ -163,15 +164,25 @@ check_same_call(const Run *run)
 			 errhint("Use a new request id for each call, and the same arguments for a retry.")));
 }
 
-/* Is it the call's own, as for a keyed command (apply/command.c)? */
+/* Is it the call's own?  Triggers and policies raise errors of any class, so those of the circumstances are listed. */
 static bool
 is_result(const ErrorData *error)
 {
-	int category = ERRCODE_TO_CATEGORY(error->sqlerrcode);
-
-	return category == ERRCODE_CARDINALITY_VIOLATION || category == ERRCODE_DATA_EXCEPTION ||
-		   category == ERRCODE_INTEGRITY_CONSTRAINT_VIOLATION ||
-		   category == ERRCODE_WITH_CHECK_OPTION_VIOLATION || category == ERRCODE_PLPGSQL_ERROR;
+	switch (ERRCODE_TO_CATEGORY(error->sqlerrcode))
+	{
+		case ERRCODE_CONNECTION_EXCEPTION:
+		case ERRCODE_FEATURE_NOT_SUPPORTED:
+		case ERRCODE_INVALID_TRANSACTION_STATE:
+		case ERRCODE_TRANSACTION_ROLLBACK:
+		case ERRCODE_INSUFFICIENT_RESOURCES:
+		case ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE:
+		case ERRCODE_OPERATOR_INTERVENTION:
+		case ERRCODE_SYSTEM_ERROR:
+		case ERRCODE_INTERNAL_ERROR:
+			return false;
+		default:
+			return true;
+	}
 }
 
 /*
@@ -226,17 +237,16 @@ run_in_transaction(void *arg)
 	PaxosCall *call = run->call;
 	MemoryContext caller = MemoryContextSwitchTo(run->context);
 
-	if (run->request_id != NULL && !paxos_version_reached(PAXOS_VERSION_1_5))
-		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("a request id outside the fast path needs version 1.5 on all members"),
-				 errhint("Finish the upgrade, or make the call without a request id.")));
-
 	/* Whatever paxos.read_consistency says, a row that is not here must not pass for absent. */
 	if (call->alone || run->request_id != NULL || !IsolationUsesXactSnapshot())
 		(void) paxos_wait_up_to_date();
 	if (run->request_id == NULL || !paxos_requests_find(run->request_id, &call->result))
 	{
+		if (run->request_id != NULL && !paxos_version_reached(PAXOS_VERSION_1_5))
+			ereport(ERROR,
+					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					 errmsg("a request id outside the fast path needs version 1.5 on all members"),
+					 errhint("Finish the upgrade, or make the call without a request id.")));
 		open_call(call);
 		paxos_call_execute(call);
 		if (run->expires)
@@ -298,7 +308,9 @@ paxos_call_run(PaxosCall *call)
 		run_in_transaction(&run);
 	else if (run.expires || !try_fast_path(&run))
 	{
-		ErrorData *error = paxos_repeat_call(query, run_in_transaction, &run);
+		ErrorData *error = IsolationUsesXactSnapshot() && run.request_id != NULL
+							   ? paxos_catch_error(run_in_transaction, &run)
+							   : paxos_repeat_call(query, run_in_transaction, &run);
 
 		if (error != NULL)
 			report_failure(&run, error);

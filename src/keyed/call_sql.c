@@ -31,6 +31,7 @@
 
 #include "apply/row_image.h"
 #include "base/error.h"
+#include "base/subtransaction.h"
 #include "base/worker_settings.h"
 #include "keyed/call_sql.h"
 #include "keyed/unlocked.h"
@@ -375,6 +376,63 @@ insert_row(const PaxosCallOp *op, bool updates)
 	return run_change(op, &s);
 }
 
+/* Can an insert that meets a row have had an effect, or have been for another key than the caller's? */
+static bool
+may_fire_triggers(const PaxosCallOp *op)
+{
+	const TriggerDesc *triggers = op->rel->trigdesc;
+
+	return op->rel->rd_rel->relkind == RELKIND_PARTITIONED_TABLE ||
+		   (triggers != NULL &&
+			(triggers->trig_insert_before_row || triggers->trig_insert_before_statement ||
+			 triggers->trig_insert_after_statement));
+}
+
+typedef struct Probe
+{
+	PaxosCallOp op;
+	bool keeps_row;
+	bool has_run;
+	Row row;
+} Probe;
+
+static void
+run_probe(void *arg)
+{
+	Probe *probe = arg;
+
+	probe->row = insert_row(&probe->op, false);
+	probe->has_run = true;
+	if (!probe->row.found || !probe->keeps_row)
+		elog(ERROR, "rolling back a tentative insert");
+}
+
+/* If it inserts no row, its triggers have no effect either, so that another statement can fire them. */
+static Row
+insert_row_or_nothing(const PaxosCallOp *op)
+{
+	Probe probe = {*op, true};
+	ErrorData *error = paxos_catch_error(run_probe, &probe);
+
+	if (error != NULL && !probe.has_run)
+		ReThrowError(error);
+	return probe.row;
+}
+
+/* ON CONFLICT DO NOTHING does not tell a row that exists from one that a trigger has skipped. */
+static bool
+insert_would_conflict(const PaxosCallOp *op)
+{
+	Probe probe = {*op, false};
+	ErrorData *error;
+
+	probe.op.verb = PAXOS_VERB_INSERT_NEW;
+	error = paxos_catch_error(run_probe, &probe);
+	if (!probe.has_run && error->sqlerrcode != ERRCODE_UNIQUE_VIOLATION)
+		ReThrowError(error);
+	return !probe.has_run || probe.row.found;
+}
+
 static Row
 change_row(const PaxosCallOp *op)
 {
@@ -398,7 +456,8 @@ was_overtaken(const PaxosCallOp *op, px_slot since)
 static bool
 try_insert(const PaxosCallOp *op, px_slot since, PaxosResultPart *part)
 {
-	Row row = insert_row(op, false);
+	Row row =
+		op->sets.n > 0 && may_fire_triggers(op) ? insert_row_or_nothing(op) : insert_row(op, false);
 
 	if (!row.found && op->verb != PAXOS_VERB_INSERT_NEW &&
 		(was_overtaken(op, since) || look(op, false).found))
@@ -409,7 +468,9 @@ try_insert(const PaxosCallOp *op, px_slot since, PaxosResultPart *part)
 	{
 		if (op->sets.n > 0)
 			row = insert_row(op, true);
-		part->existed = row.found || op->key.n == 0 || !reads_key(op) || has_policies(op);
+		part->existed =
+			row.found || (op->verb != PAXOS_VERB_INSERT_NEW && op->rel->rd_rules == NULL &&
+						  (!may_fire_triggers(op) || insert_would_conflict(op)));
 	}
 	part->applied = row.found;
 	part->current = row.image;

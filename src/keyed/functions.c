@@ -636,6 +636,7 @@ paxos_outcome(PG_FUNCTION_ARGS)
 
 		values[3] = Int64GetDatum((int64) result.decided_at);
 		nulls[3] = false;
+		result.reader = 0; /* what a policy shows can depend on the session */
 		paxos_result_restrict(&result, false);
 		visible = result.table_id != 0 &&
 				  paxos_result_shows_rows(&result, paxos_table_relid(result.table_id));

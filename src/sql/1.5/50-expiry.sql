@@ -130,3 +130,12 @@ BEGIN
 END
 $$;
 GRANT SELECT ON paxos.expiring_tables TO PUBLIC;
+
+-- Those privileges are the administrator's and not the script's, so a dump must have them.
+WITH heir (classoid, objoid) AS (VALUES
+    ('pg_class'::regclass, 'paxos.kv_expiry'::regclass::oid),
+    ('pg_proc', '@extschema@.paxos_kv_put(varchar, jsonb, uuid, bigint, interval)'::regprocedure),
+    ('pg_proc', '@extschema@.paxos_kv_cas(varchar, jsonb, jsonb, uuid, bigint, interval)'::regprocedure)
+), initial AS (DELETE FROM pg_init_privs WHERE (classoid, objoid) IN (TABLE heir))
+DELETE FROM pg_shdepend
+WHERE (classid, objid) IN (TABLE heir) AND deptype = 'i' AND dbid = (SELECT oid FROM pg_database WHERE datname = current_database());

@@ -111,6 +111,26 @@ is(words($n1, sprintf "SELECT applied, current->'changes' FROM $withdraw);" x 2,
 $n1->fails(q{SELECT paxos_upsert('account', '{"id": 1, "hall": 7}')}, '23503', qr/foreign key/, 'a foreign key is checked');
 
 $n1->sql(<<'SQL');
+CREATE TABLE mailbox (address text PRIMARY KEY, n int) USING paxos;
+CREATE TABLE seen (id serial PRIMARY KEY) USING paxos;
+CREATE FUNCTION fold() RETURNS trigger LANGUAGE plpgsql AS $$
+BEGIN
+	IF NEW.n < 0 THEN RETURN NULL; END IF;
+	IF EXISTS (SELECT FROM mailbox WHERE address = 'closed') THEN RAISE 'closed' USING ERRCODE = 'MB001'; END IF;
+	INSERT INTO seen DEFAULT VALUES;
+	NEW.address := lower(NEW.address);
+	RETURN NEW;
+END $$;
+CREATE TRIGGER fold BEFORE INSERT ON mailbox FOR EACH ROW EXECUTE FUNCTION fold();
+SQL
+for ([ upsert => 1, 't|f 1' ], [ upsert => 2, 't|t 2' ], [ insert_if_not_exists => 3, 'f|t 3' ], [ insert_if_not_exists => -1, 'f|f 3' ], [ upsert => -1, 'f|f 3' ])
+{
+	my ($function, $n, $answer) = @$_;
+	is(words($n1, qq{SELECT applied, existed FROM paxos_$function('mailbox', '{"address": "ADA", "n": $n}'); SELECT count(*) FROM seen}),
+		$answer, "$function of $n: a trigger that changes the key or skips the row fires once");
+}
+
+$n1->sql(<<'SQL');
 CREATE TABLE part (id int PRIMARY KEY, n int) PARTITION BY RANGE (id) USING paxos;
 CREATE TABLE low PARTITION OF part FOR VALUES FROM (0) TO (10) USING paxos;
 CREATE TABLE high (n int, id int PRIMARY KEY) USING paxos;
@@ -148,6 +168,7 @@ my $edit = q{SELECT applied, existed, current->>'body', previous->>'body' FROM p
 is($n1->sql(sprintf($edit, 1, request(1)), user => 'ada'), 't|t|new|old', 'a row that a policy shows');
 is($n2->sql(sprintf($edit, 1, request(1)), user => 'ada'), 't|t|new|old', '... also to a retry');
 is($n2->sql(sprintf($edit, 1, request(1)), user => 'bob'), 't|t||', '... but not to another role');
+is($n2->sql('SELECT applied, current FROM paxos_outcome(' . request(1) . ')', user => 'ada'), 't|', '... nor to one who knows only the id');
 is($n1->sql(sprintf($edit, 2, 'NULL'), user => 'ada'), 'f|f||', 'a row that it hides');
 is($n1->sql(q{SELECT applied, existed, current FROM paxos_insert_if_not_exists('note', '{"id": 2, "author": "ada"}')}, user => 'ada'), 'f|t|', '... keeps its key');
 $n1->fails(q{SELECT paxos_upsert('note', '{"id": 2, "author": "ada"}')}, '42501', qr/row-level security/, '... and is not overwritten', user => 'ada');
@@ -182,6 +203,15 @@ my $overdraw = q{SELECT paxos_update_if('account', '{"id": 8}', '{"balance -=": 
 $n1->fails($overdraw, '23514', qr/balance/, 'a call fails');
 $n1->sql('UPDATE account SET balance = 200 WHERE id = 8');
 $n2->fails($overdraw, '23514', qr/balance/, '... and so does its retry');
+
+for my $level ('read committed', 'serializable')
+{
+	my $open = qq{SET default_transaction_isolation = '$level'; SELECT paxos_upsert('mailbox', '{"address": "bob"}', } . request(30 + length $level) . ')';
+	$n1->sql(q{INSERT INTO mailbox VALUES ('closed')});
+	$n1->fails($open, 'MB001', qr/closed/, "$level: a trigger raises its own error");
+	$n1->sql('DELETE FROM mailbox');
+	$n2->fails($open, 'MB001', qr/closed/, '... which is the result of the id');
+}
 
 my $nine = sprintf "SELECT applied FROM $withdraw, %s);", 9, request(21);
 is(words($n1, "BEGIN; $nine ROLLBACK; BEGIN; SAVEPOINT s; $nine ROLLBACK TO s; $nine $nine COMMIT; $nine SELECT balance FROM account WHERE id = 9"),

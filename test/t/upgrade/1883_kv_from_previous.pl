@@ -38,6 +38,7 @@ my $update = 'ALTER EXTENSION paxos_ext UPDATE';
 my $put = "SELECT applied FROM paxos_kv_put('brief', '1', ttl => '1s')";
 $n1->restart_with(undef);
 write_everywhere('one node has the library');
+is($n1->sql("BEGIN; $retry; COMMIT"), $first_result, 'a retry in a transaction finds its result');
 $n1->sql($update);
 write_everywhere('and the script');
 $n1->fails($put, '55000', qr/kv_expiry/, 'a key cannot expire yet');
@@ -63,6 +64,9 @@ is($n2->sql($retry), $first_result, 'a request id keeps its result');
 is($n2->sql("SELECT count(*) FROM pg_proc WHERE proname = 'paxos_kv_cas' AND has_function_privilege('backup', oid, 'EXECUTE')"), 0,
 	'a function that was revoked has no open overload');
 ok($n2->run('try', 'pg_dump', '-d', $n2->conninfo . ' user=backup', '-f', "$dump.new"), 'a role that could take a dump still can');
+my $privileges = PaxosCluster::Node::slurp("$dump.new");
+like($privileges, qr/^REVOKE ALL ON FUNCTION \S*paxos_kv_cas\(key character varying/m, 'the dump closes the overload, too');
+like($privileges, qr/^GRANT SELECT ON TABLE paxos.kv_expiry TO backup/m, 'and has the inherited privilege');
 $n2->run('restore', 'psql', '-X', '-v', 'ON_ERROR_STOP=1', '-d', $n2->conninfo, '-f', $dump);
 is($n3->sql('TABLE paxos.kv ORDER BY 1'), "n|0\nold|1", 'a dump of the previous release is restored');
 done_testing;
