@@ -42,7 +42,15 @@
 DROPPED_FUNCTION(paxos_refresh_sequence);
 DROPPED_FUNCTION(paxos_sql_compare_extension_tables);
 DROPPED_FUNCTION(paxos_sql_compare_not_null);
-DROPPED_FUNCTION(paxos_sql_create_extension);
+
+/* A member of 1.4 would take a null for success. */
+PG_FUNCTION_INFO_V1(paxos_sql_create_extension);
+Datum
+paxos_sql_create_extension(PG_FUNCTION_ARGS)
+{
+	ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("an extension must be created on each node")));
+}
 
 /* Event triggers do not fire, because they could write to consensus tables. */
 static void

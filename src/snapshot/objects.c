@@ -780,6 +780,15 @@ load(const PaxosObjectPart *part)
 	else
 	{
 		paxos_becoming_blocks(&object); /* no part of a table can have the same definition */
+
+		/* CREATE TRIGGER may have replicated it while this node was away, and the log would replace it. */
+		if (object.classId == ProcedureRelationId &&
+			get_func_rettype(object.objectId) == TRIGGEROID &&
+			paxos_object_owner(&object) == paxos_ddl_role_here(part->owner))
+		{
+			run_definition(linitial_node(RawStmt, statements)->stmt, part);
+			CommandCounterIncrement();
+		}
 		if (strcmp(paxos_object_exact_definition(&object), part->definition) != 0 ||
 			(type == OBJECT_TYPE && !drop_same_constraints(&object, part)) ||
 			paxos_loadable_is_outdated(&object))

@@ -833,6 +833,7 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 	Oid nsp = op->schema[0] != '\0' ? paxos_ddl_schema_here(op->schema) : InvalidOid;
 	List *owned_by = paxos_owned_by_statement(llast_node(RawStmt, statements)->stmt);
 	bool is_here = false;
+	bool adopts_function = false;
 	ListCell *lc;
 
 	if (IsA(stmt, CreateSeqStmt) && paxos_owned_by(((CreateSeqStmt *) stmt)->options) != NIL)
@@ -900,6 +901,8 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 		if (!is_here)
 			paxos_binding_check(&object, op->owner); /* its privileges would remain */
 		paxos_adoption_check_view(&object);
+		adopts_function = object.classId == ProcedureRelationId &&
+						  paxos_version_of_statement() >= PAXOS_VERSION_1_5;
 	}
 	else if (paxos_ddl_option(op, PAXOS_OPTION_MUST_EXIST) != NULL)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -954,6 +957,8 @@ create(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 			paxos_ddl_run_statement(revoke, op->sql);
 		}
 	}
+	if (adopts_function)
+		(void) paxos_privileges_apply(op, PAXOS_OPTION_PRIVILEGES, &object);
 	if (owned_by != NIL)
 		paxos_owned_by_apply(op, owned_by, object.objectId, checking);
 	if (checking)

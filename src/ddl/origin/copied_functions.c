@@ -45,7 +45,9 @@
 
 #define TRIGGER_ID "table_id || ' ' || tgname"
 #define FUNCTION_DIGEST \
-	"encode(sha256(convert_to(pg_get_functiondef(p.oid) || pg_get_userbyid(proowner), getdatabaseencoding())), 'hex')"
+	"encode(sha256(convert_to(pg_get_functiondef(p.oid) || pg_get_userbyid(proowner) ||" \
+	" ARRAY(SELECT unnest(coalesce(proacl, acldefault('f', proowner)))::text COLLATE \"C\" ORDER BY 1)::text," \
+	" getdatabaseencoding())), 'hex')"
 
 PGDLLEXPORT void paxos_copied_functions_main(Datum arg);
 

@@ -60,6 +60,10 @@ is(stored('of_admin'), '2 2 2', "a superuser's function, in a schema in which th
 $n1->sql($_, %app) for table('granted'), sets('granted', 1), 'REVOKE ALL ON FUNCTION granted() FROM PUBLIC', 'GRANT ALL ON FUNCTION granted() TO other', trigger('granted', 'granted');
 is(everywhere(q{SELECT proacl FROM pg_proc WHERE proname = 'granted'}), join(' ', ('{app=X/app,other=X/app}') x 3), 'the privileges go along');
 
+$_->sql(sets('copied', 1), %app) for $c->nodes;
+$n1->sql($_, %app) for table('copied'), 'REVOKE ALL ON FUNCTION copied() FROM PUBLIC', trigger('copied', 'copied');
+is(everywhere(q{SELECT proacl FROM pg_proc WHERE proname = 'copied'}), join(' ', ('{app=X/app}') x 3), 'also to nodes that have the function');
+
 $n1->sql($_, %app) for 'CREATE TABLE converted (id serial PRIMARY KEY, v int)', sets('converted', 1), trigger('converted', 'converted');
 $n1->fails('ALTER TABLE converted SET ACCESS METHOD paxos', '0A000', qr/a trigger/, 'a conversion brings no trigger with a local function', %app);
 
@@ -77,6 +81,13 @@ $n1->sql($_, %app) for trigger('t', 'f'), sets('f', 2);
 $n3->start;
 $c->await_equal;
 is(stored('t'), '2 2 2', 'a node that was down gets the function, in place of its own');
+
+$_->sql(sets('missed', 1), %app) for $c->nodes;
+$c->misses_the_log($n3, sub {
+	$c->await_followers;
+	$n1->sql($_, %app) for table('missed'), trigger('missed', 'missed'), sets('missed', 2);
+});
+is(stored('missed'), '2 2 2', 'also from a snapshot');
 
 # ---- a node that joins ----
 $c->cut_logs(5, $c->nodes);
