@@ -43,8 +43,8 @@ sub snapshot
 	$away->stop;
 	print "filling $mb MB\n";
 	my $t = PaxosCluster::now();
-	my @fill = map { $leader->start_sql("SELECT count(*) FROM generate_series(1, " . int($mb * 10 / 4) . ") i, LATERAL paxos_insert_if_not_exists('big',
-		jsonb_build_object('id', i * 4 + $_, 'v', (SELECT string_agg(md5(random()::text || i || j), '') FROM generate_series(1, 3200) j))) r WHERE r.applied") } 0 .. 3;
+	my $each = int($mb * 10 / 4);
+	my @fill = map { $leader->start_sql(PaxosCluster::Node::big_rows($_ * $each + 1 .. ($_ + 1) * $each)) } 0 .. 3;
 	$leader->finish_sql($_, 7200) for @fill;
 	printf "%s rows, %s MiB, in %.0f s\n", $leader->sql('SELECT count(*) FROM big'), mib($leader->sql("SELECT pg_total_relation_size('big')")), PaxosCluster::now() - $t;
 	$_->sql('SELECT paxos_truncate_log(0)'), $_->sql('CHECKPOINT') for $leader, $other;

@@ -1293,6 +1293,14 @@ sub fill_log
 	return $self->sql(join '', map { "SELECT paxos_kv_put('k$_', '1');" } 1 .. $entries);
 }
 
+# Statements that put a row of 100 kB that does not compress into big (id, v) for each id, each in a slot of its own.
+sub big_rows
+{
+	my (@ids) = @_;
+	return join '', map { "SELECT applied FROM paxos_insert_if_not_exists('big', jsonb_build_object('id', $_, 'v', "
+		. "(SELECT string_agg(md5(random()::text || j), '') FROM generate_series(1, 3200) j)));\n" } @ids;
+}
+
 # A test that a statement fails with this SQLSTATE (and message).
 sub fails
 {

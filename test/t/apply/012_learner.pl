@@ -13,7 +13,7 @@ my ($n, $other) = grep { $_ != $leader } $c->nodes;
 $leader->sql("CREATE TABLE t (id int PRIMARY KEY, n int CHECK (n < 100), u int UNIQUE, s text) USING paxos");
 $leader->sql("SELECT paxos_insert_if_not_exists('t', '{\"id\": 1, \"n\": 0, \"u\": 1}')");
 $c->await_equal;
-my $add = "SELECT (current->>'n')::int FROM paxos_update_if('t', '{\"id\": 1}', '{\"n +=\": 1}', '{}')";
+my $add = "SELECT current->>'n' FROM paxos_update_if('t', '{\"id\": 1}', '{\"n +=\": 1}', '{}')";
 
 # --- Locks of local sessions (paxos_lock_for_apply). --------------------------
 

@@ -39,8 +39,8 @@ $c->await_equal;
 my $stamp = 'CREATE TRIGGER stamp BEFORE INSERT OR UPDATE OF v ON item FOR EACH ROW WHEN (NEW.v >= 0) EXECUTE FUNCTION stamp()';
 $n[0]->sql("$stamp; DROP TRIGGER stamp ON item");    # from now on it is one command
 $c->await_equal;
-like($c->overtake($n[0], $stamp, $n[1], q{SELECT applied FROM paxos_upsert('item', '{"id": 1}')})->{sqlstate},
-	qr/40001|0A000/, 'a function that was on its way when the trigger came');
+is($c->overtake($n[0], $stamp, $n[1], q{SELECT applied, current->>'by' IS NOT NULL FROM paxos_upsert('item', '{"id": 1}')})->{out},
+	't|t', 'a function that was on its way when the trigger came runs again, and fires it');
 $n[0]->sql('DROP TRIGGER stamp ON item');
 like($c->overtake($n[0], $stamp, $n[1], 'INSERT INTO item VALUES (2)')->{sqlstate}, qr/40001|00000/, 'a statement that was');
 $c->same_everywhere("SELECT count(*) FROM item WHERE by IS NULL", 'nothing has gone by it');

@@ -16,7 +16,9 @@ CREATE TABLE middle (id int PRIMARY KEY, n int) PARTITION BY RANGE (id);
 CREATE TABLE leaf PARTITION OF middle DEFAULT;
 END
 my $session = $node->session;
-my $UPSERT = q{SELECT applied FROM paxos_upsert('leaf', '{"id": 1, "n": 1}')};
+
+# On an absent row, only a keyed operation has a slot.
+my $IS_KEYED = q{SELECT slot IS NOT NULL FROM paxos_update_if('leaf', '{"id": 1}', '{"n": 1}', '{}')};
 
 for (
 	[ 'CREATE INDEX by_twice ON leaf (twice(n))', 'DROP INDEX by_twice' ],
@@ -24,9 +26,9 @@ for (
 	[ 'ALTER TABLE top ATTACH PARTITION middle DEFAULT', 'ALTER TABLE top DETACH PARTITION middle' ])
 {
 	my ($add, $remove) = @$_;
-	is($session->query($UPSERT), 't', 'a keyed operation works');
+	is($session->query($IS_KEYED), 't', 'a call is a keyed operation');
 	$node->sql($add);
-	like($session->query($UPSERT), qr/0A000.*cannot evaluate/, "but not after $add");
+	is($session->query($IS_KEYED), 'f', "but not after $add");
 	$node->sql($remove);
 }
 $session->close;

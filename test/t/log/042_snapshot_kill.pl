@@ -20,8 +20,8 @@ $c->await_equal;
 $away->stop;
 
 # Rows of 100 kB that do not compress, from several sessions.
-my @fill = map { $leader->start_sql("SELECT count(*) FROM generate_series(1, " . int($mb * 10 / 4) . ") i, LATERAL paxos_insert_if_not_exists('big',
-	jsonb_build_object('id', i * 4 + $_, 'v', (SELECT string_agg(md5(random()::text || i || j), '') FROM generate_series(1, 3200) j))) r WHERE r.applied") } 0 .. 3;
+my $each = int($mb * 10 / 4);
+my @fill = map { $leader->start_sql(PaxosCluster::Node::big_rows($_ * $each + 1 .. ($_ + 1) * $each)) } 0 .. 3;
 $leader->finish_sql($_, 280) for @fill;
 my $count = $leader->sql('SELECT count(*) FROM big');
 cmp_ok($count, '>=', $mb * 10 - 4, 'the large table is there');

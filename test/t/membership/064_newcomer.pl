@@ -13,8 +13,7 @@ my $c = PaxosCluster->new(nodes => 3, conf => "paxos.log_retention_slots = 20\np
 my ($n1, $n2, $n3) = $c->nodes;
 $c->load_table;
 $n1->sql("CREATE TABLE big (id int PRIMARY KEY, v text) USING paxos");
-$n1->sql("SELECT count(*) FROM generate_series(1, 200) i, LATERAL paxos_insert_if_not_exists('big',
-	jsonb_build_object('id', i, 'v', (SELECT string_agg(md5(random()::text || i || j), '') FROM generate_series(1, 3200) j))) r WHERE r.applied");
+$n1->sql(PaxosCluster::Node::big_rows(1 .. 200));
 $_->sql("CREATE SCHEMA shop") for $n1, $n2, $n3;
 $n1->sql("CREATE TABLE shop.item (id int PRIMARY KEY) USING paxos");
 my $leader = $c->await_followers;

@@ -282,7 +282,7 @@ is(outcome($_->[0]), $_->[1], "without SELECT on a column: $_->[0]") for
   [ q{SELECT paxos_update_if('secret', '{"id": 1}', '{"n": 1}', '{}')}, 'works' ],
   [ q{SELECT paxos_update_if('secret', '{"id": 1}', '{"n": 1}', '{"v >": "s"}')}, '42501' ],
   [ q{SELECT paxos_insert_if_not_exists('secret', '{"id": 1}')}, 'works' ],
-  [ q{SELECT paxos_insert_if_not_exists('secret', '{"id": 3}', '00000000-0000-0000-0000-000000000001')}, 'works' ],
+  [ q{SELECT paxos_insert_if_not_exists('secret', '{"id": 3}', '00000000-0000-0000-0000-000000000003')}, 'works' ],
   [ q{SELECT paxos_txn('[]', '[{"op": "get", "table": "secret", "key": {"id": 1}}]')}, '42501' ],
   [ q{SELECT paxos_txn('[]', '[{"op": "update", "table": "secret", "key": {"id": 1}, "set": {"n": -1}}]')}, '23514' ],
   [ q{SELECT paxos_txn('[]', '[{"op": "update", "table": "secret", "key": {"id": 1}, "set": {"n": 2}}]')}, 'works' ],

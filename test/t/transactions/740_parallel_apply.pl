@@ -59,6 +59,8 @@ like($n2->log_since($from), qr/gave up .* a row of table "bag" is gone/, 'a work
 
 # ---- before the commit ----
 
+# With cluster-wide locks, these writers would wait for the origin, and never meet a worker.
+my $local = 'SET paxos.row_locks = local;';
 my $update = "BEGIN; UPDATE big SET a = a + 1 WHERE id > 10; COMMENT ON TABLE small IS 'gate'; COMMIT";
 my $s = stalled($c, $update);
 others_go_on('large UPDATE');
@@ -66,7 +68,7 @@ is($n2->sql('SELECT origin, pid, part > 0 AND part <= parts FROM paxos.parallel_
 is($n2->sql('SELECT a FROM big WHERE id = 11'), 11, 'nothing is visible before the commit');
 $_->sql('UPDATE big SET a = a + 100 WHERE id = 1; BEGIN; UPDATE big SET a = a + 100 WHERE id < 3; COMMIT') for $n1, $n2, $n3;
 my $waiter = $n2->session;
-$waiter->ask('BEGIN; UPDATE big SET a = a * 2 WHERE id BETWEEN 11 AND 11 RETURNING a; COMMIT');
+$waiter->ask("$local BEGIN; UPDATE big SET a = a * 2 WHERE id BETWEEN 11 AND 11 RETURNING a; COMMIT");
 $n2->poll_sql("SELECT wait_event_type = 'Lock' FROM pg_stat_activity WHERE pid = $waiter->{pid}");
 ok(!$s->answered, 'COMMIT waits for the slowest worker');
 gate($c, 'open');
@@ -77,13 +79,13 @@ is($n3->sql('SELECT a FROM big WHERE id IN (1, 2, 12) ORDER BY id'), "601\n302\n
 
 # An open transaction gives way to the worker, as it would to the learner.
 my $open = $n2->session;
-$open->query('BEGIN; UPDATE big SET a = 0 WHERE id = 500');
+$open->query("$local BEGIN; UPDATE big SET a = 0 WHERE id = 500");
 by_workers($c, 'UPDATE big SET a = id');
 like($open->end, qr/40001/, 'a transaction that was in the way is aborted');
 
 # The worker gives way to an earlier slot, as the origin does.
 $s = stalled($c, $update);
-$n2->sql('UPDATE big SET a = 0 WHERE id = 500');
+$n2->sql("$local UPDATE big SET a = 0 WHERE id = 500");
 like($s->answer, qr/40001|40003/, 'a large transaction loses to a committed change of its rows');
 nothing_left($c, 'conflict');
 
@@ -101,7 +103,7 @@ for my $case ([ 500, qr/40001|40003/, 0, 'one of its rows' ], [ 1, qr/^$/, 1, 'a
 	$s = stalled($c, "BEGIN; COMMENT ON TABLE small IS 'gate'; UPDATE big SET a = a + 1 WHERE id > 10; COMMIT");
 	$n1->held_back(sub {
 		my $slot = $n2->sql('SELECT applied FROM paxos.status');
-		$n2->sql("UPDATE big SET a = a WHERE id = $id");
+		$n2->sql("$local UPDATE big SET a = a WHERE id = $id");
 		gate($c, 'open');
 		$n2->await_commands($slot, 2);
 	});
