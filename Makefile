@@ -100,6 +100,8 @@ EXTRA_CLEAN += regression.diffs
 
 # srcdir can be "./", and ccache misreads a path that begins with ".//".
 PG_CPPFLAGS = -I$(srcdir:%/=%)/src -I$(libpq_srcdir) -I$(shell $(PG_CONFIG) --includedir)
+# C23, by the name that the compilers of Debian 12 know too.  These flags also reach Clang, which makes the bitcode.
+PG_CPPFLAGS += -std=gnu2x
 PG_CFLAGS = -Wall -Wextra -Wno-unused-parameter -Wno-sign-compare -Wno-missing-field-initializers -Wno-clobbered
 # Warnings are errors only on request (.ci/run does): a newer compiler must not fail a user's build.
 PG_CFLAGS += $(if $(WERROR),-Werror)

@@ -52,7 +52,7 @@ build_test_programs() {
 	build_one() {		# program source flags...
 		local to=$1 from=$2
 		shift 2
-		"${CC:-cc}" -std=gnu11 -O2 -Wall -Wextra -Werror -I"$("$PG_CONFIG" --includedir)" -o "$to" "$TOP/test/$from" "$@" \
+		"${CC:-cc}" -std=gnu2x -O2 -Wall -Wextra -Werror -I"$("$PG_CONFIG" --includedir)" -o "$to" "$TOP/test/$from" "$@" \
 			-Wl,-rpath,"$("$PG_CONFIG" --libdir)"
 	}
 	mkdir -p "$1"

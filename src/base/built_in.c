@@ -38,6 +38,7 @@
 
 #include "base/built_in.h"
 #include "base/catalog_scan.h"
+#include "base/compat.h"
 
 /* Every built-in text search configuration maps so many kinds of tokens, each to one dictionary. */
 #define ORIGINAL_MAPPINGS 19

@@ -13,6 +13,7 @@
 #include "catalog/pg_database_d.h"
 #include "catalog/pg_namespace_d.h"
 #include "catalog/pg_proc_d.h"
+#include "nodes/nodeFuncs.h"
 #include "storage/latch.h"
 #include "storage/proc.h"
 #include "utils/memutils.h"
@@ -20,6 +21,20 @@
 
 #if PG_VERSION_NUM < 150000
 #error "paxos_ext needs PostgreSQL 15 or newer"
+#endif
+
+/* Version 15 declares these callbacks with empty parentheses, which in C23 means that they have no parameters. */
+#if PG_VERSION_NUM < 160000
+#define AS_WALKER(w) ((bool (*)(void))(pg_funcptr_t) (w))
+#define AS_MUTATOR(m) ((Node * (*) (void) )(pg_funcptr_t) (m))
+#define expression_tree_walker(n, w, c) expression_tree_walker(n, AS_WALKER(w), c)
+#define expression_tree_mutator(n, m, c) expression_tree_mutator(n, AS_MUTATOR(m), c)
+#define query_tree_walker(q, w, c, f) query_tree_walker(q, AS_WALKER(w), c, f)
+#define query_tree_mutator(q, m, c, f) query_tree_mutator(q, AS_MUTATOR(m), c, f)
+#define range_table_walker(t, w, c, f) range_table_walker(t, AS_WALKER(w), c, f)
+#define range_table_entry_walker(e, w, c, f) range_table_entry_walker(e, AS_WALKER(w), c, f)
+#define raw_expression_tree_walker(n, w, c) raw_expression_tree_walker(n, AS_WALKER(w), c)
+#define planstate_tree_walker(p, w, c) planstate_tree_walker(p, AS_WALKER(w), c)
 #endif
 
 #if PG_VERSION_NUM >= 170000

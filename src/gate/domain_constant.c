@@ -20,6 +20,7 @@
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
 
+#include "base/compat.h"
 #include "base/stand_aside.h"
 #include "gate/domain_constant.h"
 #include "gate/function_names.h"

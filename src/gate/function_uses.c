@@ -31,6 +31,7 @@
 #include "utils/regproc.h"
 
 #include "base/address_list.h"
+#include "base/compat.h"
 #include "base/stand_aside.h"
 #include "gate/function_names.h"
 #include "gate/function_objects.h"

@@ -38,6 +38,7 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "base/compat.h"
 #include "base/own_objects.h"
 #include "base/stand_aside.h"
 #include "guard/own_access.h"

@@ -34,6 +34,7 @@
 #include "utils/fmgroids.h"
 #include "utils/syscache.h"
 
+#include "base/compat.h"
 #include "base/stand_aside.h"
 #include "base/trial.h"
 #include "hooks/call_rewrite.h"

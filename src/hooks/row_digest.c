@@ -43,6 +43,7 @@
 #include "utils/typcache.h"
 
 #include "admin/cluster_key.h"
+#include "base/compat.h"
 #include "base/digest.h"
 #include "hooks/row_digest.h"
 #include "tables/readable.h"

@@ -24,6 +24,7 @@
 #include "utils/plancache.h"
 
 #include "base/builtin_call.h"
+#include "base/compat.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/stand_aside.h"

@@ -34,6 +34,7 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "base/compat.h"
 #include "command/command.h"
 #include "row_locks/access_method.h"
 #include "row_locks/locking_clause.h"

@@ -28,6 +28,7 @@
 #include "utils/rel.h"
 
 #include "base/builtin_call.h"
+#include "base/compat.h"
 #include "base/sql_function.h"
 #include "hooks/call_rewrite.h"
 #include "reads/read_consistency.h"

@@ -28,6 +28,7 @@
 #include "utils/syscache.h"
 #include "utils/xml.h"
 
+#include "base/compat.h"
 #include "tables/composite.h"
 #include "tables/function_catalog.h"
 #include "tables/setting_use.h"

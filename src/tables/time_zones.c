@@ -35,6 +35,7 @@
 #include "utils/snapmgr.h"
 
 #include "base/alarm.h"
+#include "base/compat.h"
 #include "tables/table.h"
 #include "tables/time_zones.h"
 #include "values/portable.h"

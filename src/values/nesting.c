@@ -28,6 +28,7 @@
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 
+#include "base/compat.h"
 #include "base/error.h"
 #include "values/nesting.h"
 #include "values/value_parts.h"

@@ -21,6 +21,7 @@
 #include "utils/syscache.h"
 
 #include "base/catalog_scan.h"
+#include "base/compat.h"
 #include "base/stand_aside.h"
 #include "values/position.h"
 

@@ -31,6 +31,7 @@
 #include "utils/fmgroids.h"
 #include "utils/fmgrtab.h"
 #include "utils/syscache.h"
+#include "base/compat.h"
 #include "writeset/lone_call.h"
 
 #include "base/own_objects.h"

@@ -8,7 +8,7 @@
 CC ?= cc
 PG_CONFIG ?= pg_config
 SRC = ../../src
-TEST_CFLAGS = -std=gnu11 -g -O1 -Wall -Wextra -Wno-unused-parameter -Wno-sign-compare \
+TEST_CFLAGS = -std=gnu2x -g -O1 -Wall -Wextra -Wno-unused-parameter -Wno-sign-compare \
 	-Wno-missing-field-initializers -Werror -I$(SRC) -I$(shell $(PG_CONFIG) --includedir-server)
 COMMAND = bytes command compress result
 SAN = -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer

@@ -13,7 +13,7 @@ PG_CONFIG ?= pg_config
 SRC = ../../src
 CORE = $(SRC)/core
 SAN = -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer
-FUZZ_CFLAGS = -std=gnu11 -g -O1 -Wall -Wextra -Werror -I. -I$(SRC) -I$(CORE) $(SAN)
+FUZZ_CFLAGS = -std=gnu2x -g -O1 -Wall -Wextra -Werror -I. -I$(SRC) -I$(CORE) $(SAN)
 PG_CFLAGS = -Wno-unused-parameter -Wno-sign-compare -Wno-missing-field-initializers \
 	-Wno-ignored-attributes -isystem $(shell $(PG_CONFIG) --includedir-server) \
 	-isystem $(shell $(PG_CONFIG) --includedir)

@@ -1,4 +1,4 @@
-# The checkers of histories, of linearizability and of isolation: plain C11, no
+# The checkers of histories, of linearizability and of isolation: plain C23, no
 # PostgreSQL.
 #
 #	make			build ./build/hist and ./build/cycle, which check a history file
@@ -6,7 +6,7 @@
 #	make check-san	the same under the address and undefined-behaviour sanitizers
 
 CC ?= cc
-HISTORY_CFLAGS = -std=c11 -D_POSIX_C_SOURCE=200809L -Wall -Wextra -Werror -Wshadow -Wmissing-prototypes -g -O2
+HISTORY_CFLAGS = -std=c2x -D_POSIX_C_SOURCE=200809L -Wall -Wextra -Werror -Wshadow -Wmissing-prototypes -g -O2
 SAN = -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer
 
 LIB = history.c hist_units.c hist_slots.c hist_search.c hist_report.c hist_file.c

@@ -1,4 +1,4 @@
-# The simulator: plain C11, no PostgreSQL.
+# The simulator: plain C23, no PostgreSQL.
 #
 #	make			build ./sim
 #	make check		the standard set of seeds, with coverage
@@ -8,7 +8,7 @@
 CC ?= cc
 CORE = ../../src/core
 HISTORY = ../history
-SIM_CFLAGS = -std=c11 -D_POSIX_C_SOURCE=200809L -Wall -Wextra -Werror -O2 -g -I$(CORE) -I$(HISTORY)
+SIM_CFLAGS = -std=c2x -D_POSIX_C_SOURCE=200809L -Wall -Wextra -Werror -O2 -g -I$(CORE) -I$(HISTORY)
 SAN = -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer
 
 SRC = $(wildcard sim_*.c) $(wildcard $(CORE)/px_*.c) ../unit/px_invariants.c \
@@ -74,7 +74,7 @@ availability-san: $(AVAILABILITY) $(HDR) Makefile
 # In release 1.2, a node that joins or cannot log in stops all commits.  The simulator must find that.
 check-1.2:
 	old=$$(mktemp -d) && trap 'rm -rf "$$old"' EXIT && ../../scripts/released 1.2 "$$old" && core=$$old/src/core && \
-	$(CC) -std=c11 -I"$$core" -o "$$old/sim" availability.c "$$core"/px_lock_*.c "$$core"/px_sequence*.c "$$core"/px_table.c "$$core"/px_window.c && \
+	$(CC) -std=c2x -I"$$core" -o "$$old/sim" availability.c "$$core"/px_lock_*.c "$$core"/px_sequence*.c "$$core"/px_table.c "$$core"/px_window.c && \
 	! "$$old/sim" 1 48 >"$$old/found" && \
 	grep -q 'cannot log in: commits pause' "$$old/found" && grep -q 'joins: commits pause' "$$old/found"
 

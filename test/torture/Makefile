@@ -9,7 +9,7 @@ all: build/workload build/transactions build/locks build/advisory build/orders b
 
 build/%: %.c talk.c talk.h Makefile
 	mkdir -p build
-	$(CC) -std=gnu11 -O2 -Wall -Wextra -Werror -I$(shell $(PG_CONFIG) --includedir) -o $@ $< talk.c -L$(shell $(PG_CONFIG) --libdir) -lpq -lpthread
+	$(CC) -std=gnu2x -O2 -Wall -Wextra -Werror -I$(shell $(PG_CONFIG) --includedir) -o $@ $< talk.c -L$(shell $(PG_CONFIG) --libdir) -lpq -lpthread
 
 clean:
 	rm -rf build

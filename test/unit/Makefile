@@ -1,4 +1,4 @@
-# Unit and transcript tests of the protocol core: plain C11, no PostgreSQL.
+# Unit and transcript tests of the protocol core: plain C23, no PostgreSQL.
 #
 #	make			build the test programs
 #	make check		run them
@@ -7,7 +7,7 @@
 
 CC ?= cc
 CORE = ../../src/core
-UNIT_CFLAGS = -std=c11 -D_POSIX_C_SOURCE=200809L -Wall -Wextra -Werror -Wshadow -Wmissing-prototypes -g -O1 -I. -I$(CORE)
+UNIT_CFLAGS = -std=c2x -D_POSIX_C_SOURCE=200809L -Wall -Wextra -Werror -Wshadow -Wmissing-prototypes -g -O1 -I. -I$(CORE)
 SAN = -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer
 
 TESTS = t_quorum t_value t_acceptor t_recovery t_stream t_gather t_rotation t_election t_origin t_memory t_window t_history t_table t_part t_keeper t_read \

@@ -38,6 +38,7 @@
 #include "base/address_list.h"
 #include "base/built_in.h"
 #include "base/catalog_scan.h"
+#include "base/compat.h"
 #include "ddl/bindings/altered_built_in.h"
 #include "ddl/bindings/reparse.h"
 #include "ddl/catalog/object_use.h"

@@ -15,6 +15,7 @@
 #include "parser/parse_coerce.h"
 #include "parser/parsetree.h"
 
+#include "base/compat.h"
 #include "ddl/bindings/common_type.h"
 
 typedef struct Search

@@ -29,6 +29,7 @@
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 
+#include "base/compat.h"
 #include "base/stand_aside.h"
 #include "base/utility.h"
 #include "ddl/bindings/binding.h"

@@ -43,6 +43,7 @@
 #include "base/address_list.h"
 #include "base/catalog_scan.h"
 #include "base/command_text.h"
+#include "base/compat.h"
 #include "base/error.h"
 #include "base/settings.h"
 #include "base/shmem.h"

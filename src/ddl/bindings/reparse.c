@@ -16,6 +16,7 @@
 #include "access/sysattr.h"
 #include "access/transam.h"
 #include "base/catalog_scan.h"
+#include "base/compat.h"
 #include "base/pattern.h"
 #include "catalog/catalog.h"
 #include "catalog/pg_aggregate.h"

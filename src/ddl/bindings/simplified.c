@@ -16,6 +16,7 @@
 #include "optimizer/optimizer.h"
 #include "utils/lsyscache.h"
 
+#include "base/compat.h"
 #include "base/trial.h"
 #include "ddl/bindings/reparse.h"
 #include "ddl/bindings/resolution.h"

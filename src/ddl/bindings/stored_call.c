@@ -23,6 +23,7 @@
 #include "utils/syscache.h"
 
 #include "base/address_list.h"
+#include "base/compat.h"
 #include "ddl/bindings/call.h"
 #include "ddl/bindings/common_type.h"
 #include "ddl/bindings/resolution.h"

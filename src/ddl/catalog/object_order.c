@@ -34,6 +34,7 @@
 
 #include "base/address_list.h"
 #include "base/catalog_scan.h"
+#include "base/compat.h"
 #include "base/error.h"
 #include "ddl/bindings/reparse.h"
 #include "ddl/bindings/resolution.h"

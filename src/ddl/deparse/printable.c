@@ -26,6 +26,7 @@
 #include "utils/lsyscache.h"
 #include "utils/regproc.h"
 
+#include "base/compat.h"
 #include "ddl/deparse/printable.h"
 #include "tables/extension_member.h"
 #include "tables/object.h"

@@ -37,6 +37,7 @@
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
+#include "base/compat.h"
 #include "base/subtransaction.h"
 #include "base/trial.h"
 #include "ddl/bindings/references.h"

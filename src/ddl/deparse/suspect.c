@@ -51,6 +51,7 @@
 #include "utils/typcache.h"
 
 #include "base/alarm.h"
+#include "base/compat.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "ddl/deparse/query.h"

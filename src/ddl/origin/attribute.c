@@ -37,6 +37,7 @@
 #include "utils/rel.h"
 #include "utils/typcache.h"
 
+#include "base/compat.h"
 #include "ddl/bindings/loadable.h"
 #include "ddl/bindings/reparse.h"
 #include "ddl/catalog/object_use.h"

@@ -44,8 +44,8 @@
 	" JOIN pg_proc p ON p.oid = tgfoid"
 
 #define TRIGGER_ID "table_id || ' ' || tgname"
-#define FUNCTION_DIGEST \
-	"encode(sha256(convert_to(pg_get_functiondef(p.oid) || pg_get_userbyid(proowner) ||" \
+#define FUNCTION_DIGEST                                                                                        \
+	"encode(sha256(convert_to(pg_get_functiondef(p.oid) || pg_get_userbyid(proowner) ||"                       \
 	" ARRAY(SELECT unnest(coalesce(proacl, acldefault('f', proowner)))::text COLLATE \"C\" ORDER BY 1)::text," \
 	" getdatabaseencoding())), 'hex')"
 
