@@ -17,6 +17,7 @@
 
 #include "acceptor/identity.h"
 #include "acceptor/journal.h"
+#include "acceptor/truncate.h"
 #include "admin/cluster_key.h"
 #include "base/clusters.h"
 #include "base/database_settings.h"
@@ -144,6 +145,7 @@ static const struct config_enum_entry sequence_options[] = {
 
 /* Never read: it is counted when somebody asks. */
 static int databases_led = 0;
+static int witness_room_used = 0;
 
 extern PGDLLEXPORT void _PG_init(void);
 
@@ -356,7 +358,7 @@ define_settings(void)
 		512 * 1024, 0, INT_MAX, PGC_SIGHUP, GUC_UNIT_KB, NULL, NULL, NULL);
 	DefineCustomIntVariable(
 		"paxos.log_hold_size", "Maximum size of the log kept for a reachable member that lags.",
-		"Beyond that, the member loads a snapshot instead.  0 means no limit.", &paxos_log_hold_mb,
+		"Beyond that, the member loads a snapshot instead.  A witness keeps as much for an absent data node, and then writes fail.  0 means no limit.", &paxos_log_hold_mb,
 		16 * 1024, 0, INT_MAX, PGC_SIGHUP, GUC_UNIT_MB, NULL, NULL, NULL);
 	DefineCustomIntVariable(
 		"paxos.change_hold_size",
@@ -530,6 +532,12 @@ define_settings(void)
 		PAXOS_MAX_CLUSTERS, PGC_INTERNAL,
 		GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE, NULL, NULL,
 		paxos_show_databases_led);
+	DefineCustomIntVariable(
+		"paxos.witness_room_used",
+		"Percentage of this witness's room that is taken by log entries which a data node lacks.",
+		"Other nodes ask for it, and reject writes at 100.", &witness_room_used, 0, 0, 100,
+		PGC_INTERNAL, GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE, NULL, NULL,
+		paxos_show_witness_room_used);
 
 	define_removed_settings();
 	MarkGUCPrefixReserved("paxos");

@@ -24,6 +24,11 @@
  * own log does not have what it lacks.  paxos_truncate_log(keep) overrides all that.  Durably, because after a crash the
  * learner goes on from what was flushed: a slot cut above that is lost here.
  *
+ * None of that makes a witness delete a slot that too few data nodes have applied (px_quorum_in_tables()): it has no
+ * tables to give instead.  The proposer asks the members how far they are every few seconds; one that has not answered
+ * counts as an empty data node.  The witness's room for such slots is paxos.log_hold_size, or most of its disk.  When that is
+ * used up, the other nodes send no more writes.  It goes on voting, so that reads and the removal of a member work.
+ *
  * An entry that a part of a write set refers to (replicated/part_reference.c) does not hold the watermark
  * back, but stays in the table until the part is gone.
  *
@@ -40,6 +45,9 @@
  * Private memory only; a crash loses the counts, and they are made again.
  */
 #include "postgres.h"
+
+#include <float.h>
+#include <sys/statvfs.h>
 
 #include "access/xact.h"
 #include "fmgr.h"
@@ -71,6 +79,9 @@
 /* After an error. */
 #define RETRY_US UINT64CONST(10000000)
 
+/* A witness leaves a fifth of its disk space for the WAL, and for the writes that are under way. */
+#define ROOM_OF_DISK 0.8
+
 PG_FUNCTION_INFO_V1(paxos_truncate_log);
 
 /* mark[i]: bytes of the values of slots base + i * MARK_SLOTS + 1 .. + MARK_SLOTS */
@@ -83,6 +94,7 @@ static uint64 marked_bytes = 0; /* sum of all marks */
 static px_slot swept = 0; /* only entries that parts refer to stand at or below it */
 static px_usec last_cut_at = 0;
 static px_usec retry_at = 0;
+static px_usec measured_at = 0;
 
 void
 paxos_truncate_reset(void)
@@ -92,6 +104,7 @@ paxos_truncate_reset(void)
 	marked_bytes = 0;
 	swept = 0;
 	retry_at = 0;
+	paxos_shared->witness_room_used = 0;
 }
 
 void
@@ -154,29 +167,82 @@ count_some(px_slot durable)
 	return counted + MARK_SLOTS <= durable;
 }
 
-/* Up to where the log would go if so many bytes stayed. */
+/* Up to where the log would go if so many bytes stayed; at most to 'limit'. */
 static px_slot
-beyond_bytes(uint64 most)
+beyond_bytes(uint64 most, px_slot limit)
 {
 	px_slot to = base;
 	uint64 bytes = marked_bytes;
 
-	for (int i = 0; i < n_marks && bytes > most; i++)
+	for (int i = 0; i < n_marks && bytes > most && to < limit; i++)
 	{
 		bytes -= marks[i];
 		to += MARK_SLOTS;
 	}
-	return to;
+	return Min(to, limit);
 }
 
-/* Up to where the log may go by the two settings. */
+/* Up to where the log may go by the two settings; at most to 'limit'. */
 static px_slot
-beyond_retention(px_slot durable)
+beyond_retention(px_slot durable, px_slot limit)
 {
 	px_slot slots = (px_slot) paxos_log_retention_slots;
 	px_slot by_slots = durable > slots ? durable - slots : 0;
 
-	return Max(by_slots, beyond_bytes((uint64) paxos_log_retention_kb * 1024));
+	return Max(Min(by_slots, limit), beyond_bytes((uint64) paxos_log_retention_kb * 1024, limit));
+}
+
+/* Up to where this witness may cut.  *newest: how far the foremost data node was at the same time. */
+static px_slot
+in_tables(const px_config *config, px_slot *newest)
+{
+	bool witness[PX_MAX_MEMBERS] = {false};
+	px_slot durable[PX_MAX_MEMBERS] = {0};
+
+	*newest = 0;
+	LWLockAcquire(paxos_proposer_lock, LW_SHARED);
+	for (int i = 0; i < paxos_shared->n_peers; i++)
+	{
+		const PaxosPeerStatus *peer = &paxos_shared->peers[i];
+		int at = px_config_find(config, peer->node);
+
+		if (at < 0)
+			continue;
+		witness[at] = peer->look.witness || peer->node == paxos_shared->node_id;
+		durable[at] = peer->look.durable;
+		if (!witness[at])
+			*newest = Max(*newest, durable[at]);
+	}
+	LWLockRelease(paxos_proposer_lock);
+	return px_quorum_in_tables(config, witness, durable);
+}
+
+/* How much of this witness's room the slots above 'after' take, up to 'last', in percent. */
+static int
+room_used(px_slot after, px_slot last)
+{
+	double most = paxos_log_hold_mb > 0 ? paxos_log_hold_mb * 1024.0 * 1024.0 : DBL_MAX;
+	uint64 held = 0;
+	struct statvfs disk;
+
+	for (int i = 0; i < n_marks; i++)
+	{
+		px_slot end = base + (px_slot) (i + 1) * MARK_SLOTS;
+
+		if (end > after && end <= last)
+			held += marks[i];
+	}
+	if (held == 0)
+		return 0;
+	if (statvfs(DatabasePath, &disk) == 0)
+		most = Min(most, ROOM_OF_DISK * ((double) disk.f_bavail * disk.f_frsize + held));
+	return (int) Min(100, 100.0 * held / most);
+}
+
+const char *
+paxos_show_witness_room_used(void)
+{
+	return psprintf("%d", paxos_shared != NULL ? paxos_shared->witness_room_used : 0);
 }
 
 /* Cut up to 'to', or as far as one transaction goes. */
@@ -206,7 +272,6 @@ paxos_truncate_some(void)
 	px_slot journal;
 	px_slot durable;
 	px_slot ordered;
-	px_slot may_go;
 	px_slot most; /* whoever still needs more */
 	px_slot released = paxos_references_take_released();
 	px_slot to;
@@ -225,13 +290,24 @@ paxos_truncate_some(void)
 	if (now < paxos_shared->serving_until)
 		most = Min(most, paxos_shared->serving_slot);
 	LWLockRelease(paxos_learner_lock);
-	may_go = Min(most, a.truncatable);
 
 	drop_marks(a.truncated);
 	more = count_some(durable);
-	to = Max(Min(beyond_retention(durable), may_go), ordered);
+	if (paxos_witness)
+	{
+		px_slot newest;
+		px_slot safe = in_tables(&a.config, &newest);
+
+		most = Min(most, safe);
+		if (!more && now >= measured_at + WAIT_US)
+		{
+			paxos_shared->witness_room_used = room_used(safe, newest);
+			measured_at = now;
+		}
+	}
+	to = Max(beyond_retention(durable, Min(most, a.truncatable)), ordered);
 	if (paxos_log_hold_mb > 0)
-		to = Max(to, Min(beyond_bytes((uint64) paxos_log_hold_mb * 1024 * 1024), most));
+		to = Max(to, beyond_bytes((uint64) paxos_log_hold_mb * 1024 * 1024, most));
 
 	/* Behind a snapshot entries stand at or below truncated. */
 	to = Max(to, a.truncated);
@@ -247,7 +323,7 @@ paxos_truncate_some(void)
  * paxos_truncate_log(keep_slots)
  *
  * Done by the learner.  Without an argument it is only made to look now; with one,
- * whatever the settings say or members still need goes, but for so many slots.
+ * whatever the settings say or members still need goes, but for so many slots, and for what a witness must keep.
  */
 Datum
 paxos_truncate_log(PG_FUNCTION_ARGS)
@@ -260,13 +336,16 @@ paxos_truncate_log(PG_FUNCTION_ARGS)
 	if (!PG_ARGISNULL(0))
 	{
 		int64 keep = PG_GETARG_INT64(0);
+		px_acceptor a = paxos_acceptor_look();
+		px_slot newest;
+		px_slot most = paxos_witness ? in_tables(&a.config, &newest) : PG_UINT64_MAX;
 
 		if (keep < 0)
 			ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 							errmsg("keep_slots must not be negative")));
 		LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
 		if (paxos_shared->durable > (px_slot) keep)
-			to = paxos_shared->durable - keep;
+			to = Min(paxos_shared->durable - keep, most);
 		paxos_shared->cut_ordered = Max(paxos_shared->cut_ordered, to);
 		LWLockRelease(paxos_learner_lock);
 	}

@@ -17,4 +17,7 @@ extern void paxos_truncate_reset(void);
 /* After an error: not again at once. */
 extern void paxos_truncate_failed(void);
 
+/* The setting paxos.witness_room_used. */
+extern const char *paxos_show_witness_room_used(void);
+
 #endif /* PAXOS_ACCEPTOR_TRUNCATE_H */

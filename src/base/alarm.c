@@ -154,6 +154,9 @@ static const struct
 	[PAXOS_ALARM_NOT_EXPIRED] =
 		{"rows not expired",
 		 "Fix the trigger, constraint or privilege that the error names, or raise max_worker_processes.  The deletion is retried every 10 seconds."},
+	[PAXOS_ALARM_WITNESS] =
+		{"witness filling up",
+		 "Writes fail when it is full.  Bring back or remove the data node that is down or lags, or give the witness more disk space and a larger paxos.log_hold_size."},
 	[PAXOS_ALARM_DRAINING] = {"draining", "Restart the server, or call paxos_undrain()."},
 };
 

@@ -75,6 +75,7 @@ typedef enum PaxosAlarmKind
 	PAXOS_ALARM_NOT_NULL,
 	PAXOS_ALARM_NOT_DELETED,
 	PAXOS_ALARM_NOT_EXPIRED,
+	PAXOS_ALARM_WITNESS,
 	PAXOS_ALARM_DATABASE,
 	PAXOS_ALARM_TRIGGER_FUNCTIONS
 } PaxosAlarmKind;
@@ -137,6 +138,8 @@ typedef struct PaxosLook
 	bool quarantined;
 	int leader_priority;
 	px_slot applied;
+	px_slot durable;
+	int room_used; /* its witness_room_used */
 } PaxosLook;
 
 /* Per member as this node's proposer sees it; published by the proposer. */
@@ -330,6 +333,10 @@ typedef struct PaxosShared
 	uint64 batches_resent;
 	int n_peers;
 	PaxosPeerStatus peers[PX_MAX_MEMBERS];
+
+	/* One writer each, and no lock: a stale value moves the limit by some writes (acceptor/truncate.c). */
+	int witness_room_used; /* learner: percent of this witness's room that the log for absent data nodes takes */
+	px_node full_witness;  /* proposer: a witness that has no more room, or 0 */
 
 	/*
 	 * PaxosGathers: the proposer sleeps until that has come, or until a moment it has set

@@ -131,3 +131,28 @@ px_quorum_watermark(const px_config *c, const uint64_t *at)
 	PX_ASSERT(n >= 1);
 	return sorted[n / 2];
 }
+
+px_slot
+px_quorum_in_tables(const px_config *c, const bool *witness, const px_slot *durable)
+{
+	px_slot highest = 0;
+
+	for (int i = 0; i < c->n_members; i++)
+	{
+		int witnesses = 0;
+		int behind = 0;
+
+		if (!c->members[i].voter || witness[i])
+			continue;
+		for (int j = 0; j < c->n_members; j++)
+		{
+			if (c->members[j].voter && witness[j])
+				witnesses++;
+			else if (c->members[j].voter && durable[j] < durable[i])
+				behind++;
+		}
+		if (behind == 0 || witnesses + behind < px_quorum_size(c))
+			highest = px_max64(highest, durable[i]);
+	}
+	return highest;
+}

@@ -67,4 +67,10 @@ extern px_tally px_quorum_tally(const px_config *c, const bool *yes, const bool 
  */
 extern uint64_t px_quorum_watermark(const px_config *c, const uint64_t *at);
 
+/*
+ * Up to which slot a witness may delete its log: every majority has a voter with that slot in its tables, or all
+ * voters with tables have it.  Member i has durably applied durable[i].
+ */
+extern px_slot px_quorum_in_tables(const px_config *c, const bool *witness, const px_slot *durable);
+
 #endif /* PX_QUORUM_H */

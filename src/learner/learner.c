@@ -699,6 +699,8 @@ time_to_wait_ms(const px_acceptor *a, px_usec failure_at)
 		ms = DURABLE_LOOK_MS;
 	if (paxos_learner.library_changed || *(volatile int *) &paxos_shared->proposer_procno < 0)
 		ms = Min(ms, IDLE_LOOK_MS);
+	if (paxos_shared->witness_room_used > 0)
+		ms = Min(ms, IDLE_LOOK_MS);
 	if (membership == PAXOS_JOINING)
 		ms = a->promised == 0 ? NEWCOMER_LOOK_MS : Min(ms, IDLE_LOOK_MS);
 	if (a->chosen > paxos_learner.committed.applied && paxos_learner.retry_at > now)

@@ -1,6 +1,6 @@
 /*
  * member_alarms.c
- *	  The alarms "member unreachable", "login failed", "member unfit" and "no failure tolerated".
+ *	  The alarms "member unreachable", "login failed", "member unfit", "no failure tolerated" and "witness filling up".
  *
  * The proposer has a connection to every member, and sends the others a message at least every 3
  * seconds.  A member is missing when it has not answered for a grace period, which is long enough for
@@ -10,7 +10,8 @@
  * "No failure tolerated" needs a voter that is missing or quarantined.  A complete cluster of one or
  * two tolerates no failure either, but it was set up so, and an alarm that never clears is ignored.
  *
- * These alarms only report.  paxos_health() and the protocol do not depend on them.
+ * These alarms only report.  paxos_health() and the protocol do not depend on them.  A witness that is full is also
+ * published for the sessions, which then send no writes (acceptor/truncate.c).
  *
  * State: when each member last answered, in the proposer's memory.  A new proposer starts a new
  * grace period.
@@ -27,6 +28,8 @@
 #define MIN_GRACE_US UINT64CONST(10000000)
 
 #define UNFIT_GRACE_TIMEOUTS 5
+
+#define WITNESS_ALARM_PERCENT 50
 
 typedef enum Reach
 {
@@ -132,6 +135,40 @@ report_unfit(PaxosLife *life)
 	pfree(detail.data);
 }
 
+static void
+report_witness(PaxosLife *life)
+{
+	const PaxosMember *fullest = NULL;
+	int most = 0;
+
+	for (int i = 0; i < life->n_members; i++)
+	{
+		const PaxosPeer *peer = paxos_find_peer(life, life->members[i].node);
+		int used = 0;
+
+		if (life->members[i].node == life->self)
+			used = paxos_shared->witness_room_used;
+		else if (peer != NULL && peer->state == PAXOS_PEER_UP)
+			used = peer->look.room_used;
+		if (used > most)
+		{
+			most = used;
+			fullest = &life->members[i];
+		}
+	}
+	paxos_shared->full_witness = most >= 100 ? fullest->node : 0;
+	if (most >= WITNESS_ALARM_PERCENT)
+	{
+		char *detail = psprintf("witness \"%s\" has used %d%% of its room for writes that a data node lacks",
+								fullest->name, most);
+
+		paxos_alarm_raise(PAXOS_ALARM_WITNESS, 0, detail);
+		pfree(detail);
+	}
+	else
+		(void) paxos_alarm_clear(PAXOS_ALARM_WITNESS, 0);
+}
+
 void
 paxos_member_alarms_update(PaxosLife *life)
 {
@@ -176,12 +213,15 @@ paxos_member_alarms_update(PaxosLife *life)
 		report_tolerance(life);
 	}
 	report_unfit(life);
+	report_witness(life);
 }
 
 void
 paxos_member_alarms_clear(void)
 {
 	n_contacts = 0;
+	paxos_shared->full_witness = 0;
+	(void) paxos_alarm_clear(PAXOS_ALARM_WITNESS, 0);
 	(void) paxos_alarm_clear(PAXOS_ALARM_UNREACHABLE, 0);
 	(void) paxos_alarm_clear(PAXOS_ALARM_LOGIN, 0);
 	(void) paxos_alarm_clear(PAXOS_ALARM_UNFIT, 0);

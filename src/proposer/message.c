@@ -103,11 +103,13 @@ static const Statement statements[] = {
 		{"paxos_look",
 		 "SELECT pg_catalog.current_setting('paxos.witness')::pg_catalog.bool,"
 		 " pg_catalog.current_setting('paxos.leader_priority')::pg_catalog.int4,"
-		 " applied, state OPERATOR(pg_catalog.=) 'fenced' FROM paxos.node_status()",
+		 " applied, state OPERATOR(pg_catalog.=) 'fenced', durable,"
+		 " coalesce(pg_catalog.current_setting('paxos.witness_room_used', true), '0')::pg_catalog.int4"
+		 " FROM paxos.node_status()",
 		 0,
 		 {0},
-		 4,
-		 {BOOLOID, INT4OID, INT8OID, BOOLOID}},
+		 6,
+		 {BOOLOID, INT4OID, INT8OID, BOOLOID, INT8OID, INT4OID}},
 	[PAXOS_MESSAGE_DIGESTS] = {"paxos_compare_digests",
 							   "SELECT * FROM paxos.compare_digests($1, $2, $3, $4, $5)",
 							   5,
@@ -729,6 +731,8 @@ paxos_peer_decode(PaxosPeer *peer, const PGresult *res, const PaxosPending *sent
 			event->u.look.leader_priority = (int) get_int4(res, 1);
 			event->u.look.applied = get_int8(res, 2);
 			event->u.look.quarantined = !PQgetisnull(res, 0, 3) && *PQgetvalue(res, 0, 3) != 0;
+			event->u.look.durable = get_int8(res, 4);
+			event->u.look.room_used = (int) get_int4(res, 5);
 			return true;
 		case PAXOS_MESSAGE_DIGESTS:
 			peer->comparing = false;

@@ -358,7 +358,8 @@ one more server, with these roles, makes it a member, and returns it when all ar
 cut_logs(slot, nodes): cuts their logs beyond that slot, and up to the last five slots that are applied.
 
 misses_the_log(node, code): stops a node, does what it is to miss, and cuts the others' logs
-beyond what it has applied; starts it, and returns when it has loaded a snapshot.
+beyond what it has applied; starts it, and returns when it has loaded a snapshot.  A witness keeps
+its log, so it is down meanwhile.
 
 =cut
 
@@ -404,10 +405,14 @@ sub misses_the_log
 	$code->();
 	my @others = $self->alive;
 	$others[0]->fill_log(100);
-	$self->cut_logs($applied, @others);
+	my @witnesses = grep { $_->sql('SHOW paxos.witness') eq 'on' } @others;
+	$self->cut_logs($applied, grep { $_->sql('SHOW paxos.witness') eq 'off' } @others);
+	$_->stop for @witnesses;
 	$node->start;
 	$self->await_followers;
 	$node->poll_sql("SELECT state FROM paxos.snapshot_progress", 'loaded');
+	$_->start for @witnesses;
+	$self->await_followers if @witnesses;
 }
 
 =pod

@@ -809,8 +809,8 @@ fault_heal(const sim_event *e)
 }
 
 /*
- * Must this server come back?  A witness has no tables to give, so beside it a member whose own log does not go
- * on where the witness's begins, or may soon, needs another one (docs/topologies.md).
+ * Must this server come back?  A witness has no tables to give, so a member that is behind a snapshot which the
+ * witness has loaded needs another one (docs/topologies.md).
  */
 static bool
 has_tables_for_others(const sim_node *n)
@@ -822,8 +822,7 @@ has_tables_for_others(const sim_node *n)
 		const sim_node *w = &W->nodes[i];
 
 		if (w->witness)
-			cut = px_max64(px_max64(cut, w->acceptor.truncated),
-						   px_min64(w->acceptor.truncatable, w->durable.tables.applied));
+			cut = px_max64(cut, w->loaded);
 	}
 	for (int i = 1; i <= W->n_nodes && !n->witness; i++)
 		if (&W->nodes[i] != n && !W->nodes[i].witness && W->nodes[i].durable.tables.applied < cut)

@@ -451,6 +451,21 @@ read_entries(sim_node *n, const px_prepare *q, sim_msg *answer)
 		cover(cov_handover_used);
 }
 
+/* The server asks the members how far they are.  An older answer only lets a witness cut less. */
+static px_slot
+in_tables(const px_config *c)
+{
+	bool witness[PX_MAX_MEMBERS];
+	px_slot durable[PX_MAX_MEMBERS];
+
+	for (int i = 0; i < c->n_members; i++)
+	{
+		witness[i] = W->nodes[c->members[i].node].witness;
+		durable[i] = W->nodes[c->members[i].node].durable.tables.applied;
+	}
+	return px_quorum_in_tables(c, witness, durable);
+}
+
 static void
 run_job(sim_node *n)
 {
@@ -500,6 +515,8 @@ run_job(sim_node *n)
 		px_slot t = px_min64(copy.truncatable, n->durable.tables.applied);
 
 		t = px_min64(t, px_acceptor_settled(&copy));
+		if (n->witness)
+			t = px_min64(t, in_tables(&copy.config));
 		t = rnd_between(copy.truncated, px_max64(t, copy.truncated));
 		if (t > copy.truncated)
 			n->job_last = t;
@@ -573,6 +590,7 @@ run_job(sim_node *n)
 			*w->tables = *m->tables;
 			w->truncate = n->job_last;
 			w->config = n->job_config;
+			n->loaded = n->job_last;
 			cover(cov_snapshot);
 			break;
 		case J_CONFIG:

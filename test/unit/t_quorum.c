@@ -40,6 +40,34 @@ watermark(const char *voters, const uint64_t *at, uint64_t expected)
 	is(px_quorum_watermark(&c, at), expected, "watermark of %s", voters);
 }
 
+/* v: a voter with tables, w: a witness, l: a member that does not vote. */
+static void
+in_tables(const char *members, const px_slot *durable, px_slot expected)
+{
+	bool witness[PX_MAX_MEMBERS];
+	px_config c;
+
+	memset(&c, 0, sizeof(c));
+	for (; members[c.n_members] != '\0'; c.n_members++)
+	{
+		c.members[c.n_members].node = (px_node) (c.n_members + 1);
+		c.members[c.n_members].voter = members[c.n_members] != 'l';
+		witness[c.n_members] = members[c.n_members] == 'w';
+	}
+	is(px_quorum_in_tables(&c, witness, durable), expected, "a witness of %s may cut", members);
+}
+
+static void
+test_in_tables(void)
+{
+	in_tables("vvw", (px_slot[]){9, 4, 9}, 4);
+	in_tables("vvwl", (px_slot[]){9, 4, 9, 9}, 4);
+	in_tables("vwl", (px_slot[]){9, 9, 0}, 9);
+	in_tables("vww", (px_slot[]){7, 9, 9}, 7);
+	in_tables("vvvvw", (px_slot[]){9, 1, 8, 4, 9}, 4);
+	in_tables("vvvww", (px_slot[]){9, 1, 8, 9, 9}, 1);
+}
+
 static void
 test_config(void)
 {
@@ -98,6 +126,7 @@ void
 run_tests(void)
 {
 	test_config();
+	test_in_tables();
 	test_ballots();
 
 	tally("V", PX_TALLY_WON);
