@@ -137,12 +137,18 @@ start(const char *settings)
 }
 
 static void
-restart(const char *settings)
+stop(void)
 {
 	const char *error = pg_ctl("stop --silent --mode=fast --timeout=3600");
 
 	if (error != NULL)
 		fail(EXIT_ERROR, error, NULL, "could not stop the copy");
+}
+
+static void
+restart(const char *settings)
+{
+	stop();
 	start(settings);
 }
 
@@ -154,6 +160,42 @@ use_if_in_cluster(const char *database)
 	use_database(database);
 	return extension_schema(server.conn) != NULL &&
 		   PQntuples(query_extension(server.conn, "SELECT FROM paxos.node")) > 0;
+}
+
+/* Only a cluster can commit these, and their coordinator may have committed the other branches. */
+static void
+check_prepared(PGresult *databases)
+{
+	Buffer found = {0};
+
+	for (int i = 0; i < PQntuples(databases); i++)
+	{
+		const char *name = field(databases, i, "datname");
+		const char *gids;
+
+		if (!use_if_in_cluster(name) ||
+			!query_is_true(server.conn, "SELECT to_regclass('paxos.prepared') IS NOT NULL",
+						   NO_PARAMETERS))
+			continue;
+		gids = query_value(
+			server.conn,
+			"SELECT string_agg(quote_literal(gid), ', ' ORDER BY slot) FROM paxos.prepared",
+			NO_PARAMETERS);
+		if (gids != NULL)
+			append(&found, "%sDatabase \"%s\" has %s.", found.data != NULL ? "  " : "", name, gids);
+	}
+	if (found.data == NULL)
+		return;
+	if (options.rollback_prepared)
+	{
+		note("Prepared transactions are rolled back.  %s", found.data);
+		return;
+	}
+	stop();
+	fail(EXIT_ERROR, found.data,
+		 "To do without their changes, repeat this command with --rollback-prepared.  To keep them, "
+		 "restore the backup again, to a time after their commit or for \"paxosctl recover\".",
+		 "the copy has prepared transactions, which an ordinary server cannot finish");
 }
 
 /* Detaching empties paxos.kv, and first warns of the quarantine that it ends.  Users' event triggers must not fire. */
@@ -212,6 +254,7 @@ detach_step(const void *argument)
 		server.conn, "SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2",
 		NO_PARAMETERS);
 
+	check_prepared(databases);
 	for (int i = 0; i < PQntuples(databases); i++)
 	{
 		const char *name = field(databases, i, "datname");

@@ -150,6 +150,8 @@ static const Option option_table[] = {
 	 "even if voters are down, or sessions are in the way", .flag = &options.force},
 	{"copied", NULL, "open", "accept a copy that is not a fresh base backup",
 	 .flag = &options.copied},
+	{"rollback-prepared", NULL, "open", "roll back the cluster's prepared transactions in the copy",
+	 .flag = &options.rollback_prepared},
 	{"init-command", "PROGRAM", "run", "initializes an empty volume (default: initdb)",
 	 .text = &options.init_command},
 	{"watch", NULL, "status", "repeat every two seconds", .flag = &options.watch, .letter = 'w'},

@@ -47,6 +47,7 @@ typedef struct Options
 	bool replicate_database;
 	bool replicate_server;
 	bool restart;
+	bool rollback_prepared;
 	bool watch;
 	bool witness;
 } Options;

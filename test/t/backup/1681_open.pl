@@ -102,6 +102,16 @@ like($r->{err}, qr/keeps the extension/, 'which opens the copy; a view keeps the
 is(on_copy($copy, 'SELECT holder FROM seat'), 'eve', 'the tables are kept');
 $copy->stop;
 
+# ---- a prepared transaction of the cluster ----
+$db1->sql(q{BEGIN; INSERT INTO seat (holder) VALUES ('joe'); PREPARE TRANSACTION 'transfer'});
+$copy = back_up('prepared');
+$db1->sql(q{ROLLBACK PREPARED 'transfer'});
+$r = open_copy($copy, []);
+like("$r->{code} $r->{err}", qr/^1 .*has prepared transactions.*"app" has 'transfer'.*--rollback-prepared/s, 'a prepared transaction is not discarded');
+like(open_copy($copy, ['--rollback-prepared'])->{err}, qr/are rolled back.*'transfer'/, 'unless the command says so');
+is(on_copy($copy, 'SELECT holder FROM seat; SELECT gid FROM pg_prepared_xacts'), "eve\none", "PostgreSQL's own stay prepared");
+$copy->stop;
+
 # ---- tablespaces ----
 $copy = back_up('before');
 psql($db1, 'postgres', "CREATE TABLESPACE space LOCATION '$dir/space'");
