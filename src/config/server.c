@@ -26,6 +26,7 @@
 #include "base/require.h"
 #include "base/shmem.h"
 #include "base/sql_function.h"
+#include "config/preload.h"
 #include "config/server.h"
 #include "config/watch.h"
 #include "net/connection.h"
@@ -55,10 +56,11 @@ arguments_for(const char *name, char *value)
 {
 	List *items = NIL;
 	List *arguments = NIL;
+	bool has_files = pg_strcasecmp(name, PAXOS_PRELOAD_SETTING) == 0;
 	ListCell *lc;
 
 	if ((GetConfigOptionFlags(name, false) & GUC_LIST_QUOTE) != 0 &&
-		!SplitIdentifierString(pstrdup(value), ',', &items))
+		!(has_files ? SplitDirectoriesString : SplitIdentifierString)(pstrdup(value), ',', &items))
 		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 						errmsg("the value of parameter \"%s\" is not a list of names", name)));
 	foreach (lc, items != NIL ? items : list_make1(value))
@@ -91,6 +93,8 @@ paxos_sql_alter_system(PG_FUNCTION_ARGS)
 								 false, ERROR, false);
 		set->args = arguments_for(set->name, value);
 	}
+	if (pg_strcasecmp(set->name, PAXOS_PRELOAD_SETTING) == 0)
+		paxos_preload_check(ExtractSetVariableArgs(set));
 	if (!PG_GETARG_BOOL(2))
 		AlterSystemSetConfigFile(statement);
 	PG_RETURN_VOID();

@@ -23,6 +23,7 @@
 #include "base/error.h"
 #include "base/sql_function.h"
 #include "config/server.h"
+#include "config/trial.h"
 #include "ddl/deparse/query.h"
 
 PG_FUNCTION_INFO_V1(paxos_sql_try_setting);
@@ -40,11 +41,11 @@ static const char *const lines_query =
 	" ORDER BY rank, seqno";
 
 static void
-write_settings(const char *path, FunctionCallInfo fcinfo)
+write_settings(const char *path, const char *name, const char *value)
 {
 	Oid types[] = {TEXTOID, TEXTOID};
-	Datum arguments[] = {PG_GETARG_DATUM(0), PG_GETARG_DATUM(1)};
-	List *lines = paxos_ddl_texts(lines_query, 2, types, arguments, PG_ARGISNULL(1) ? " n" : "  ");
+	Datum arguments[] = {CStringGetTextDatum(name), CStringGetTextDatum(value != NULL ? value : "")};
+	List *lines = paxos_ddl_texts(lines_query, 2, types, arguments, value == NULL ? " n" : "  ");
 	FILE *file = AllocateFile(path, "w");
 	bool written = file != NULL;
 	ListCell *lc;
@@ -92,17 +93,13 @@ run_server(const char *directory, const char *asked)
 	return pchomp(line);
 }
 
-/* paxos.try_setting(name, value, asked) */
-Datum
-paxos_sql_try_setting(PG_FUNCTION_ARGS)
+char *
+paxos_try_setting(const char *name, const char *value, const char *asked)
 {
 	char parent[MAXPGPATH];
 	char *directory;
 	char *volatile answer = NULL;
 
-	paxos_settings_require_superuser();
-	paxos_require_argument(fcinfo, 0, "name");
-	paxos_require_argument(fcinfo, 2, "asked");
 	TempTablespacePath(parent, DEFAULTTABLESPACE_OID);
 	directory = psprintf("%s/%s%d.setting" INT64_FORMAT, parent, PG_TEMP_FILE_PREFIX, MyProcPid,
 						 (int64) MyStartTimestamp);
@@ -112,13 +109,24 @@ paxos_sql_try_setting(PG_FUNCTION_ARGS)
 		PathNameCreateTemporaryDir(directory, psprintf("%s/global", directory));
 		link_file(directory, "PG_VERSION");
 		link_file(directory, "global/pg_control");
-		write_settings(psprintf("%s/postgresql.conf", directory), fcinfo);
-		answer = run_server(directory, text_to_cstring(PG_GETARG_TEXT_PP(2)));
+		write_settings(psprintf("%s/postgresql.conf", directory), name, value);
+		answer = run_server(directory, asked);
 	}
 	PG_FINALLY();
 	{
 		(void) rmtree(directory, true); /* PathNameDeleteTemporaryDir() leaves links */
 	}
 	PG_END_TRY();
-	PG_RETURN_TEXT_P(cstring_to_text(answer));
+	return answer;
+}
+
+/* paxos.try_setting(name, value, asked) */
+Datum
+paxos_sql_try_setting(PG_FUNCTION_ARGS)
+{
+	paxos_settings_require_superuser();
+	paxos_require_argument(fcinfo, 0, "name");
+	paxos_require_argument(fcinfo, 2, "asked");
+	PG_RETURN_TEXT_P(cstring_to_text(paxos_try_setting(text_to_cstring(PG_GETARG_TEXT_PP(0)),
+		PG_ARGISNULL(1) ? NULL : text_to_cstring(PG_GETARG_TEXT_PP(1)), text_to_cstring(PG_GETARG_TEXT_PP(2)))));
 }

@@ -28,6 +28,7 @@
 #include "base/clusters.h"
 #include "base/compat.h"
 #include "base/hook_call.h"
+#include "config/preload.h"
 #include "ddl/apply/derived_key.h"
 #include "ddl/bindings/explicit_operators.h"
 #include "ddl/origin/check_connection.h"
@@ -308,6 +309,7 @@ utility_behind(PaxosUtility *u)
 
 static PaxosUtilityHandler *const utility_chain[] = {
 	copy_procedure_call,
+	paxos_preload_utility,
 	paxos_read_only_utility,
 	paxos_unplanned_calls_utility,
 	paxos_alone_utility,

@@ -157,6 +157,7 @@ command_restart(void)
 	check_configuration_files();
 	check_settings_are_valid();
 	check_library_loads();
+	check_list_of_libraries();
 
 	plan_add(checkpoint_step, NULL, "run a checkpoint");
 	for (const char **database = databases; *database != NULL; database++)

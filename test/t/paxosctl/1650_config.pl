@@ -58,7 +58,9 @@ for my $case (
 	[ 'set block_size 4096', qr/cannot be changed/ ],
 	(map { [ "set $_", qr/belongs to one server/ ] } 'Port 1', 'ssl off', 'session_preload_libraries missing', 'pre_auth_delay 60',
 		'log_filename missing/log', 'paxos.fence 1', $n1->sql('SHOW server_version_num') < 170000 ? 'db_user_namespace on' : 'allow_alter_system off'),
-	[ 'reset shared_preload_libraries', qr/belongs to one server/ ],
+	[ 'set shared_preload_libraries auto_explain', qr/must contain paxos_ext/ ],
+	[ 'set shared_preload_libraries paxos_ext,missing', qr/would not start.*missing/s ],
+	[ 'set shared_preload_libraries paxos_ext,/tmp/other', qr/belongs to one server/ ],
 	[ 'set fsync off', qr/must keep its default/ ],
 	[ 'set archive_timeout 1 --dry-run', qr/would/, 0 ],
 	[ 'set work_mem', qr/invalid arguments/, 2 ],
@@ -73,6 +75,28 @@ for my $case (
 }
 is(files(), $before, 'none of these has changed a server');
 $n3->sql('ALTER SYSTEM RESET superuser_reserved_connections');
+
+# ---- the list of libraries ----
+
+my $LIST = 'shared_preload_libraries';
+$n3->fails("ALTER SYSTEM SET $LIST = $_", '22023', qr/must contain paxos_ext/, "ALTER SYSTEM rejects $_", database => 'postgres')
+  for 'pg_stat_statements', q{'paxos_ext, pg_stat_statements'}, q{''};
+$n3->fails("ALTER SYSTEM SET $LIST = paxos_ext, missing", '22023', qr/would not start.*missing/s, 'and a library that is missing');
+is(files(), $before =~ s/^superuser_reserved.*\n//mr, 'before it writes');
+
+my $file = $n3->datadir . '/postgresql.conf';
+my $original = slurp($file);
+spew($file, "$original\n$LIST = 'paxos_ext, missing'\n");
+ctl_fails($n3, ['restart'], 1, qr/could not start with $LIST.*"missing"/s, 'so does restart');
+spew($file, "$original\n$LIST = 'auto_explain'\n");
+ctl_fails($n3, ['restart'], 1, qr/would lack paxos_ext/, 'which also needs paxos_ext');
+config($n1, 'set', $LIST, 'paxos_ext, pg_stat_statements');
+$n3->fails("ALTER SYSTEM $_", '22023', qr/must contain paxos_ext/, "$_ would uncover that line") for 'RESET ALL', "RESET $LIST", "SET $LIST TO DEFAULT";
+ctl_ok($n3, ['restart'], 'config sets the list');
+is(show($LIST, $n3), 'paxos_ext, pg_stat_statements', 'on all members');
+spew($file, $original);
+config($n1, 'reset', $LIST);
+ctl_ok($n3, ['restart'], 'and resets it');
 
 # ---- secrets, and who may ----
 

@@ -50,7 +50,7 @@ follow_doctor($n1, qr/^node1: has lost the certificate authority/, 'the authorit
 
 # ---- a server that does not work as a member ----
 
-psql($n3, $db, "ALTER SYSTEM SET shared_preload_libraries = 'pg_stat_statements'");
+$n3->conf("shared_preload_libraries = 'pg_stat_statements'");
 $n3->restart;
 follow_doctor($n1, qr/^node3: is unreachable.*must be loaded/, 'the library is loaded');
 is(psql($n3, $db, 'SHOW shared_preload_libraries'), 'pg_stat_statements, paxos_ext', 'with the others');
