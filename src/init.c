@@ -5,7 +5,8 @@
  *
  * Loaded without shared_preload_libraries (by CREATE EXTENSION, or by the first call of a
  * function), it can do none of this: there is no shared memory and no worker.  Every function then
- * ends in paxos_require_preload(), which says so.
+ * ends in paxos_require_preload(), which says so.  Loaded at a login, it keeps the client out of a
+ * replicated database (guard/not_preloaded.c).
  */
 #include "postgres.h"
 
@@ -58,6 +59,7 @@
 #include "replicated/history.h"
 #include "replicated/pins.h"
 #include "replicated/server.h"
+#include "replicated/session_preload.h"
 #include "replicated/turn.h"
 #include "replicated/watermark.h"
 #include "row_locks/access_method.h"
@@ -558,7 +560,10 @@ void
 _PG_init(void)
 {
 	if (!process_shared_preload_libraries_in_progress)
+	{
+		paxos_chains_install_not_preloaded();
 		return;
+	}
 
 	define_settings();
 
@@ -576,6 +581,7 @@ _PG_init(void)
 	paxos_deadlock_install();
 	paxos_stalled_client_install();
 
+	paxos_session_preload_install();
 	paxos_guard_install();
 	paxos_keyed_install();
 	paxos_replaced_install();

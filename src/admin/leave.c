@@ -71,6 +71,7 @@
 #include "replicated/own_table.h"
 #include "replicated/pins.h"
 #include "replicated/server.h"
+#include "replicated/session_preload.h"
 #include "roles/replicated.h"
 #include "sequences/ordered_catalog.h"
 #include "sequences/owned_apply.h"
@@ -288,6 +289,7 @@ clear_tables(Purpose purpose)
 		paxos_set_closed(false);
 	else
 		paxos_close_if_replicated();
+	paxos_session_preload_remove();
 	paxos_becoming_give_up_all();
 	paxos_subscriptions_leave(purpose == DETACH);
 	if (purpose == DETACH)

@@ -42,6 +42,7 @@
 #include "gate/inlining.h"
 #include "gate/user_code.h"
 #include "guard/logical_target.h"
+#include "guard/not_preloaded.h"
 #include "guard/own_access.h"
 #include "guard/own_reads.h"
 #include "guard/own_tables.h"
@@ -72,6 +73,7 @@
 #include "reads/read_consistency.h"
 #include "reads/read_only_report.h"
 #include "replicated/closed.h"
+#include "replicated/session_preload.h"
 #include "roles/other_database.h"
 #include "row_locks/access_method.h"
 #include "schedulers/cron_runs.h"
@@ -356,6 +358,7 @@ static PaxosAccessHandler *const change_chain[] = {
 	paxos_explicit_operators_access,
 	paxos_journal_drop_access,
 	paxos_mark_access,
+	paxos_session_preload_access,
 	paxos_cascade_access,
 
 	paxos_effect_access,
@@ -499,4 +502,23 @@ paxos_chains_install(void (*request)(void), void (*startup)(void))
 	SET_HOOK(RmgrTable[RM_HEAP2_ID].rm_decode, decode_heap2, NULL);
 	SET_HOOK(shmem_request_hook, shmem_request, NULL);
 	SET_HOOK(shmem_startup_hook, shmem_startup, NULL);
+}
+
+/* ---- without shared_preload_libraries ---- */
+
+static void
+analyze_not_preloaded(ParseState *state, Query *query, JumbleState *jumble)
+{
+	paxos_not_preloaded_analyze(query);
+	if (previous.analyze != NULL)
+		previous.analyze(state, query, jumble);
+}
+
+void
+paxos_chains_install_not_preloaded(void)
+{
+	if (!paxos_not_preloaded_begin())
+		return;
+	previous.analyze = post_parse_analyze_hook;
+	post_parse_analyze_hook = analyze_not_preloaded;
 }

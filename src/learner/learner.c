@@ -70,6 +70,7 @@
 #include "replicated/closed.h"
 #include "replicated/held.h"
 #include "replicated/parts.h"
+#include "replicated/session_preload.h"
 #include "session/doomed.h"
 #include "session/missed_ddl.h"
 #include "session/queue.h"
@@ -776,6 +777,8 @@ paxos_learner_main(Datum arg)
 				continue;
 			busy = !paxos_learner.newcomer && gather == 0 && paxos_learner_apply(a.chosen);
 			look_after_background_work();
+			if (!paxos_learner.turn_given)
+				TRY_WORK(paxos_session_preload_look(), "could not set session_preload_libraries", (void) 0);
 			if (busy)
 				stats_pending = true;
 			else if (gather == 0)

@@ -26,6 +26,7 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "replicated/session_preload.h"
 #include "roles/catalog_read.h"
 
 /* ---- keys ---- */
@@ -248,6 +249,22 @@ paxos_settings_of_row(HeapTuple row)
 					  &n);
 	for (int i = 0; i < n; i++)
 		entries = lappend(entries, TextDatumGetCString(values[i]));
+	return entries;
+}
+
+List *
+paxos_replicated_settings(Oid database, Oid role, Snapshot snapshot)
+{
+	List *entries =
+		paxos_settings_of_row(paxos_catalog_row(paxos_key_of_settings(database, role), snapshot));
+	ListCell *lc;
+
+	foreach (lc, entries)
+	{
+		if (!OidIsValid(database) && !OidIsValid(role) &&
+			strcmp(lfirst(lc), PAXOS_SESSION_PRELOAD_ENTRY) == 0)
+			entries = foreach_delete_current (entries, lc);
+	}
 	return entries;
 }
 

@@ -41,6 +41,7 @@
 #include "base/stand_aside.h"
 #include "core/px_base.h"
 #include "replicated/closed.h"
+#include "replicated/session_preload.h"
 #include "roles/catalog_write.h"
 #include "roles/change.h"
 #include "roles/fence.h"
@@ -307,7 +308,7 @@ without_oversized(List *entries)
 	return entries;
 }
 
-/* The mark of a closed database belongs to this server, so neither a command nor a snapshot resets it. */
+/* These belong to this server, so neither a command nor a snapshot resets them. */
 static List *
 kept_by_reset(List *entries)
 {
@@ -315,7 +316,8 @@ kept_by_reset(List *entries)
 
 	foreach (lc, entries)
 	{
-		if (paxos_setting_value(lfirst(lc), PAXOS_CLOSED_SETTING) == NULL)
+		if (paxos_setting_value(lfirst(lc), PAXOS_CLOSED_SETTING) == NULL &&
+			strcmp(lfirst(lc), PAXOS_SESSION_PRELOAD_ENTRY) != 0)
 			entries = foreach_delete_current (entries, lc);
 	}
 	return entries;

@@ -220,8 +220,7 @@ paxos_describe_membership(PaxosRoleDescription *d, Oid member, Oid group)
 static List *
 settings_of(const PaxosRoleDescription *d, Oid database, Oid role)
 {
-	return paxos_settings_of_row(
-		paxos_catalog_row(paxos_key_of_settings(database, role), d->snapshot));
+	return paxos_replicated_settings(database, role, d->snapshot);
 }
 
 static void

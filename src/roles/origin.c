@@ -560,7 +560,7 @@ drop_roles(Statement *s, const DropRoleStmt *stmt)
 static List *
 settings_of(Oid database, Oid role)
 {
-	return paxos_settings_of_row(paxos_catalog_row(paxos_key_of_settings(database, role), NULL));
+	return paxos_replicated_settings(database, role, NULL);
 }
 
 /* Describe the settings of 'entries' that 'others' lacks, or has with another value. */

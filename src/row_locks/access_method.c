@@ -19,9 +19,11 @@
  */
 #include "postgres.h"
 
+#include "access/genam.h"
 #include "access/heapam.h"
 #include "access/htup_details.h"
 #include "access/relscan.h"
+#include "access/table.h"
 #include "access/tableam.h"
 #include "access/xact.h"
 #include "fmgr.h"
@@ -53,6 +55,7 @@
 #include "tables/fixed_rows.h"
 #include "tables/normalize.h"
 #include "tables/setting_use.h"
+#include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_table_handler);
 
@@ -617,19 +620,56 @@ relation_needs_toast_table(Relation rel)
 	return !paxos_without_toast && heap->relation_needs_toast_table(rel);
 }
 
+/*
+ * Without shared_preload_libraries, a member's tables are out of date.  They cannot be read or created; triggers reject changes.
+ * They can be vacuumed and dropped.  After paxos_detach_database(), the extension's own tables must not fail a dump.
+ */
+static void
+refuse_on_member(void)
+{
+	Oid relid = paxos_internal_relid("node");
+	Relation rel;
+	SysScanDesc scan;
+
+	if (!OidIsValid(relid))
+		return;
+	rel = table_open(relid, AccessShareLock);
+	scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
+	if (HeapTupleIsValid(systable_getnext(scan)))
+		paxos_require_preload();
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+}
+
+static TableScanDesc
+scan_begin_not_preloaded(Relation rel, Snapshot snapshot, int n_keys, struct ScanKeyData *keys,
+						 ParallelTableScanDesc parallel, uint32 flags)
+{
+	if ((flags & SO_TYPE_ANALYZE) == 0)
+		refuse_on_member();
+	return heap->scan_begin(rel, snapshot, n_keys, keys, parallel, flags);
+}
+
+static IndexFetchTableData *
+fetch_begin_not_preloaded(Relation rel)
+{
+	refuse_on_member();
+	return heap->index_fetch_begin(rel);
+}
+
+static bool
+needs_toast_not_preloaded(Relation rel)
+{
+	refuse_on_member();
+	return heap->relation_needs_toast_table(rel);
+}
+
 /* paxos.table_handler(internal) */
 Datum
 paxos_table_handler(PG_FUNCTION_ARGS)
 {
 	if (heap == NULL)
 	{
-		if (paxos_shared == NULL && !IsBinaryUpgrade)
-			ereport(
-				WARNING,
-				(errmsg("paxos_ext was not loaded when the server started"),
-				 errdetail(
-					 "Consensus tables are not replicated to or from this server, and may be out of date."),
-				 errhint("Add paxos_ext to shared_preload_libraries and restart the server.")));
 		heap = GetHeapamTableAmRoutine();
 		routine = *heap;
 		routine.index_fetch_tuple = index_fetch_tuple;
@@ -644,6 +684,12 @@ paxos_table_handler(PG_FUNCTION_ARGS)
 		routine.index_validate_scan = index_validate_scan;
 		routine.relation_needs_toast_table = relation_needs_toast_table;
 		paxos_cron_wrap_scans(&routine);
+		if (paxos_shared == NULL && !IsBinaryUpgrade)
+		{
+			routine.scan_begin = scan_begin_not_preloaded;
+			routine.index_fetch_begin = fetch_begin_not_preloaded;
+			routine.relation_needs_toast_table = needs_toast_not_preloaded;
+		}
 	}
 	PG_RETURN_POINTER(&routine);
 }

@@ -25,7 +25,8 @@ SELECT line FROM (
   UNION ALL SELECT concat_ws(' ', 'grant', roleid::regrole, member::regrole, grantor::regrole, to_jsonb(m) - '{oid,roleid,member,grantor}'::text[])
     FROM pg_auth_members m
   UNION ALL SELECT concat_ws(' ', 'set', setdatabase <> 0, setrole::regrole, entries)
-    FROM pg_db_role_setting, array_remove(setconfig, 'paxos.closed=on') entries WHERE entries <> '{}'
+    FROM pg_db_role_setting, array_remove(array_remove(setconfig, 'paxos.closed=on'), 'session_preload_libraries=paxos_ext') entries
+    WHERE entries <> '{}'
   UNION ALL SELECT concat_ws(' ', 'database', datdba::regrole, item) FROM pg_database, unnest(coalesce(datacl, acldefault('d', datdba))) item
     WHERE datname = current_database()
   UNION ALL SELECT concat_ws(' ', 'depends', classid::regclass, refobjid::regrole, deptype) FROM pg_shdepend WHERE dbid = 0

@@ -40,9 +40,8 @@ $n2->restart;
 my $not_loaded = 'must be loaded when the server starts';
 hints($n2, $_, $not_loaded, 'shared_preload_libraries') for
   'INSERT INTO t VALUES (2, 2)', 'UPDATE t SET v = 2', 'DELETE FROM t', 'TRUNCATE t', q{SELECT paxos_upsert('t', '{"id": 3}')},
-  'SELECT * FROM paxos.cluster';
-like($n2->try($_)->{err}, qr/WARNING: .*not loaded when the server started/, "a warning: $_") for
-  'SELECT * FROM t', 'CREATE TABLE u (id int PRIMARY KEY) USING paxos';
+  'SELECT * FROM paxos.cluster', 'SELECT * FROM t', 'SELECT v FROM t WHERE id = 1', 'COPY t TO STDOUT', 'TABLE paxos.kv',
+  'CREATE TABLE u (id int PRIMARY KEY) USING paxos';
 like($n2->sql('SELECT why FROM paxos_health()'), qr/not in shared_preload_libraries/, 'its health check says so');
 like($n1->sql('SELECT error FROM paxos.cluster WHERE NOT self'), qr/$not_loaded/, 'and so do the other members');
 $n1->poll_sql("SELECT last_error ~ '$not_loaded' FROM paxos.members WHERE NOT self");
