@@ -360,8 +360,8 @@ define_settings(void)
 		512 * 1024, 0, INT_MAX, PGC_SIGHUP, GUC_UNIT_KB, NULL, NULL, NULL);
 	DefineCustomIntVariable(
 		"paxos.log_hold_size", "Maximum size of the log kept for a reachable member that lags.",
-		"Beyond that, the member loads a snapshot instead.  A witness keeps as much for an absent data node, and then writes fail.  0 means no limit.", &paxos_log_hold_mb,
-		16 * 1024, 0, INT_MAX, PGC_SIGHUP, GUC_UNIT_MB, NULL, NULL, NULL);
+		"Beyond that, the member loads a snapshot instead.  A witness keeps as much for an absent data node, and then writes fail.  0 means no limit.",
+		&paxos_log_hold_mb, 16 * 1024, 0, INT_MAX, PGC_SIGHUP, GUC_UNIT_MB, NULL, NULL, NULL);
 	DefineCustomIntVariable(
 		"paxos.change_hold_size",
 		"Maximum size of the changes kept for subscriptions that have not read them.",

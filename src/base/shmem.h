@@ -336,7 +336,7 @@ typedef struct PaxosShared
 
 	/* One writer each, and no lock: a stale value moves the limit by some writes (acceptor/truncate.c). */
 	int witness_room_used; /* learner: percent of this witness's room that the log for absent data nodes takes */
-	px_node full_witness;  /* proposer: a witness that has no more room, or 0 */
+	px_node full_witness; /* proposer: a witness that has no more room, or 0 */
 
 	/*
 	 * PaxosGathers: the proposer sleeps until that has come, or until a moment it has set

@@ -71,9 +71,10 @@ paxos_preload_check(const char *list)
 			(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 			 errmsg("%s must contain paxos_ext on a member of a cluster", PAXOS_PRELOAD_SETTING),
 			 errdetail("The list would be '%s'.", list),
-			 errhint("Name all libraries, as in ALTER SYSTEM SET %s = paxos_ext, pg_stat_statements.  "
-					 "\"paxosctl config\" sets the list on all members.",
-					 PAXOS_PRELOAD_SETTING)));
+			 errhint(
+				 "Name all libraries, as in ALTER SYSTEM SET %s = paxos_ext, pg_stat_statements.  "
+				 "\"paxosctl config\" sets the list on all members.",
+				 PAXOS_PRELOAD_SETTING)));
 }
 
 static bool

@@ -44,7 +44,8 @@ static void
 write_settings(const char *path, const char *name, const char *value)
 {
 	Oid types[] = {TEXTOID, TEXTOID};
-	Datum arguments[] = {CStringGetTextDatum(name), CStringGetTextDatum(value != NULL ? value : "")};
+	Datum arguments[] = {CStringGetTextDatum(name),
+						 CStringGetTextDatum(value != NULL ? value : "")};
 	List *lines = paxos_ddl_texts(lines_query, 2, types, arguments, value == NULL ? " n" : "  ");
 	FILE *file = AllocateFile(path, "w");
 	bool written = file != NULL;
@@ -127,6 +128,8 @@ paxos_sql_try_setting(PG_FUNCTION_ARGS)
 	paxos_settings_require_superuser();
 	paxos_require_argument(fcinfo, 0, "name");
 	paxos_require_argument(fcinfo, 2, "asked");
-	PG_RETURN_TEXT_P(cstring_to_text(paxos_try_setting(text_to_cstring(PG_GETARG_TEXT_PP(0)),
-		PG_ARGISNULL(1) ? NULL : text_to_cstring(PG_GETARG_TEXT_PP(1)), text_to_cstring(PG_GETARG_TEXT_PP(2)))));
+	PG_RETURN_TEXT_P(cstring_to_text(
+		paxos_try_setting(text_to_cstring(PG_GETARG_TEXT_PP(0)),
+						  PG_ARGISNULL(1) ? NULL : text_to_cstring(PG_GETARG_TEXT_PP(1)),
+						  text_to_cstring(PG_GETARG_TEXT_PP(2)))));
 }

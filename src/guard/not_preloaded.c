@@ -56,10 +56,11 @@ paxos_not_preloaded_analyze(const Query *query)
 	const Node *utility = query->utilityStmt;
 
 	if (utility == NULL || !(IsA(utility, VariableSetStmt) || IsA(utility, VariableShowStmt)))
-		ereport(FATAL,
-				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
-				 errmsg("paxos_ext must be loaded when the server starts"),
-				 errdetail("This server's copy of the replicated database is out of date."),
-				 errhint("Use another node.  On this one, add paxos_ext to shared_preload_libraries "
-						 "and restart the server.")));
+		ereport(
+			FATAL,
+			(errcode(ERRCODE_CANNOT_CONNECT_NOW),
+			 errmsg("paxos_ext must be loaded when the server starts"),
+			 errdetail("This server's copy of the replicated database is out of date."),
+			 errhint("Use another node.  On this one, add paxos_ext to shared_preload_libraries "
+					 "and restart the server.")));
 }

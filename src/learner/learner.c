@@ -778,7 +778,8 @@ paxos_learner_main(Datum arg)
 			busy = !paxos_learner.newcomer && gather == 0 && paxos_learner_apply(a.chosen);
 			look_after_background_work();
 			if (!paxos_learner.turn_given)
-				TRY_WORK(paxos_session_preload_look(), "could not set session_preload_libraries", (void) 0);
+				TRY_WORK(paxos_session_preload_look(), "could not set session_preload_libraries",
+						 (void) 0);
 			if (busy)
 				stats_pending = true;
 			else if (gather == 0)

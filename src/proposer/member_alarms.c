@@ -159,8 +159,9 @@ report_witness(PaxosLife *life)
 	paxos_shared->full_witness = most >= 100 ? fullest->node : 0;
 	if (most >= WITNESS_ALARM_PERCENT)
 	{
-		char *detail = psprintf("witness \"%s\" has used %d%% of its room for writes that a data node lacks",
-								fullest->name, most);
+		char *detail =
+			psprintf("witness \"%s\" has used %d%% of its room for writes that a data node lacks",
+					 fullest->name, most);
 
 		paxos_alarm_raise(PAXOS_ALARM_WITNESS, 0, detail);
 		pfree(detail);

@@ -58,7 +58,8 @@
 static bool
 keep_value(char **value, void **extra, GucSource source)
 {
-	const char *kept = session_preload_libraries_string != NULL ? session_preload_libraries_string : "";
+	const char *kept =
+		session_preload_libraries_string != NULL ? session_preload_libraries_string : "";
 	char *copy;
 
 	if (source != PGC_S_GLOBAL || *value == NULL || strcmp(*value, LIBRARY) != 0)
@@ -101,7 +102,8 @@ current_entry(void)
 	scan = systable_beginscan(rel, DbRoleSettingDatidRolidIndexId, true, NULL, 2, keys);
 	row = systable_getnext(scan);
 	if (HeapTupleIsValid(row))
-		array = heap_getattr(row, Anum_pg_db_role_setting_setconfig, RelationGetDescr(rel), &isnull);
+		array =
+			heap_getattr(row, Anum_pg_db_role_setting_setconfig, RelationGetDescr(rel), &isnull);
 	if (!isnull)
 		deconstruct_array(DatumGetArrayTypeP(array), TEXTOID, -1, false, TYPALIGN_INT, &entries,
 						  NULL, &n);

@@ -610,11 +610,12 @@ enqueue(const char *command, Size len, Submitted what, bool urgent)
 	urgent =
 		(urgent && len <= MOST_URGENT_BYTES) || PaxosMyProcNumber() == paxos_shared->keeper_procno;
 	if (!urgent && paxos_shared->full_witness != 0)
-		ereport(ERROR,
-				(errcode(ERRCODE_DISK_FULL),
-				 errmsg("the witness has no room for more writes"),
-				 errdetail("It keeps all writes that a data node lacks."),
-				 errhint("Bring back or remove the data node that is down or lags; see paxos.alarms.")));
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_DISK_FULL), errmsg("the witness has no room for more writes"),
+			 errdetail("It keeps all writes that a data node lacks."),
+			 errhint(
+				 "Bring back or remove the data node that is down or lags; see paxos.alarms.")));
 	packed = paxos_command_pack(command, &len);
 	number = my_cell();
 	cell = &paxos_queue->cells[number];

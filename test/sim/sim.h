@@ -834,7 +834,7 @@ typedef struct sim_node
 	int view;                  /* the one it left */
 	void *memory;
 	size_t memory_bytes;
-	bool witness; /* it has no tables to show or to give */
+	bool witness;   /* it has no tables to show or to give */
 	px_slot loaded; /* the slot of the last snapshot that it began to store */
 	px_proposer_params params;
 	uint64_t tick_gen;

@@ -192,10 +192,11 @@ check_prepared(PGresult *databases)
 		return;
 	}
 	stop();
-	fail(EXIT_ERROR, found.data,
-		 "To do without their changes, repeat this command with --rollback-prepared.  To keep them, "
-		 "restore the backup again, to a time after their commit or for \"paxosctl recover\".",
-		 "the copy has prepared transactions, which an ordinary server cannot finish");
+	fail(
+		EXIT_ERROR, found.data,
+		"To do without their changes, repeat this command with --rollback-prepared.  To keep them, "
+		"restore the backup again, to a time after their commit or for \"paxosctl recover\".",
+		"the copy has prepared transactions, which an ordinary server cannot finish");
 }
 
 /* Detaching empties paxos.kv, and first warns of the quarantine that it ends.  Users' event triggers must not fire. */

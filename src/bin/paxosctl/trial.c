@@ -19,7 +19,8 @@
 #include "trial.h"
 
 /* The last one is part of the configuration. */
-static const char *const linked_files[] = {"PG_VERSION", "global/pg_control", "postgresql.auto.conf"};
+static const char *const linked_files[] = {"PG_VERSION", "global/pg_control",
+										   "postgresql.auto.conf"};
 
 /* A line that has been removed leaves the default. */
 static const char *
@@ -80,7 +81,8 @@ try_libraries(const char *libraries, bool with_configuration)
 			directory, with_configuration ? server_setting("config_file") : "/dev/null",
 			format("-c shared_preload_libraries=%s -c dynamic_library_path=%s -c ssl=off "
 				   "-c lc_messages=C -c log_destination=stderr -C shared_memory_size",
-				   quote_shell(libraries), quote_shell(setting_after_restart("dynamic_library_path"))));
+				   quote_shell(libraries),
+				   quote_shell(setting_after_restart("dynamic_library_path"))));
 	for (int i = 0; i < n_files; i++)
 		(void) unlink(format("%s/%s", directory, linked_files[i]));
 	(void) rmdir(format("%s/global", directory));
@@ -118,6 +120,7 @@ check_list_of_libraries(void)
 	/* Other libraries can need their settings.  A failure that also occurs without them is not theirs. */
 	error = try_libraries(list, true);
 	if (error != NULL && try_libraries("paxos_ext", true) == NULL)
-		fail(EXIT_ERROR, error, "Correct the list or install the library, then repeat this command.",
+		fail(EXIT_ERROR, error,
+			 "Correct the list or install the library, then repeat this command.",
 			 "the server could not start with shared_preload_libraries = '%s'", list);
 }
