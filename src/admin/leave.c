@@ -289,7 +289,8 @@ clear_tables(Purpose purpose)
 		paxos_set_closed(false);
 	else
 		paxos_close_if_replicated();
-	paxos_session_preload_remove();
+	if (!PaxosIsFurther(paxos_cluster))
+		paxos_session_preload_remove();
 	paxos_becoming_give_up_all();
 	paxos_subscriptions_leave(purpose == DETACH);
 	if (purpose == DETACH)

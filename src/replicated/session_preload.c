@@ -11,7 +11,8 @@
  * If the library is preloaded, the entry has no effect, and so does not hide the value of postgresql.conf.
  *
  * It must be gone before the package is.  So it is removed whenever a database leaves its cluster, and the learners of the
- * others add it again.  It waits for version 1.5, because 1.4 would not remove it.
+ * others add it again.  Further databases leave all that to their root, which holds the row while it makes them leave.
+ * The entry waits for version 1.5, because 1.4 would not remove it.
  *
  * State: when the learner looks again.
  */
@@ -161,7 +162,7 @@ paxos_session_preload_look(void)
 	static uint64 seen = 0;
 	uint64 defined_at = pg_atomic_read_u64(&paxos_shared->defined_at);
 
-	if ((defined_at == seen && paxos_now_us() < look_at) ||
+	if (PaxosIsFurther(paxos_cluster) || (defined_at == seen && paxos_now_us() < look_at) ||
 		paxos_version_in_use() < PAXOS_VERSION_1_5)
 		return;
 	seen = defined_at;
@@ -210,7 +211,7 @@ paxos_session_preload_access(ObjectAccessType access, Oid class_id, Oid object_i
 		return;
 	for (int i = 0; i < paxos_n_clusters; i++)
 	{
-		if (database == get_database_oid(paxos_cluster_database(i), true))
+		if (!PaxosIsFurther(i) && database == get_database_oid(paxos_cluster_database(i), true))
 			paxos_session_preload_remove();
 	}
 }

@@ -82,7 +82,7 @@ my $LIST = 'shared_preload_libraries';
 $n3->fails("ALTER SYSTEM SET $LIST = $_", '22023', qr/must contain paxos_ext/, "ALTER SYSTEM rejects $_", database => 'postgres')
   for 'pg_stat_statements', q{'paxos_ext, pg_stat_statements'}, q{''};
 $n3->fails("ALTER SYSTEM SET $LIST = paxos_ext, missing", '22023', qr/would not start.*missing/s, 'and a library that is missing');
-is(files(), $before =~ s/^superuser_reserved.*\n//mr, 'before it writes');
+is(files(), $before =~ s/\nsuperuser_reserved[^\n#]*//r, 'before it writes');
 
 my $file = $n3->datadir . '/postgresql.conf';
 my $original = slurp($file);
