@@ -273,16 +273,39 @@ submit_step(const px_call *call, px_range_command *command)
 }
 
 static void
-raise_exhausted(const Entry *entry)
+raise_exhausted(const Entry *entry, const px_sequence_options *options)
 {
-	const px_sequence_options *options = &entry->range.options;
-
 	ereport(ERROR, (errcode(ERRCODE_SEQUENCE_GENERATOR_LIMIT_EXCEEDED),
 					options->increment > 0
 						? errmsg("nextval: reached maximum value of sequence \"%s\" (%lld)",
 								 paxos_relation_name(entry->relid), (long long) options->max)
 						: errmsg("nextval: reached minimum value of sequence \"%s\" (%lld)",
 								 paxos_relation_name(entry->relid), (long long) options->min)));
+}
+
+/*
+ * Numbers come from the range, which cannot have options that are not committed.  Raises an error unless the transaction's
+ * own options give the same number at this index.  A wider type or other bounds mostly do.
+ */
+static void
+check_own_options(const Entry *entry, uint64 index)
+{
+	const px_range *range = &entry->range;
+	px_range own = {.options = entry->sequence.state.options};
+
+	if (!entry->sequence.altered_here)
+		return;
+	own.start = px_range_position(range, index);
+	if (px_range_capacity(&own) == 0)
+		raise_exhausted(entry, &own.options);
+	if (own.options.increment != range->options.increment || index >= px_range_capacity(range) ||
+		px_range_number(&own, 0) != px_range_number(range, index))
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot use the new options of sequence \"%s\" before they are committed",
+						paxos_relation_name(entry->relid)),
+				 errhint("Commit ALTER SEQUENCE first, or add RESTART to it.  To reserve several "
+						 "numbers, call nextval() for each.")));
 }
 
 static void
@@ -421,7 +444,8 @@ run(Entry *entry, px_call *call)
 				paxos_counter_sleep(step.sleep_us);
 				break;
 			case PX_CALL_EXHAUSTED:
-				raise_exhausted(entry);
+				check_own_options(entry, px_range_capacity(&entry->range));
+				raise_exhausted(entry, &entry->range.options);
 				break;
 			case PX_CALL_DONE:
 				break;
@@ -497,6 +521,7 @@ draw(Entry *entry, bool check_privileges, int64 *number)
 		entry->next_index = call.index;
 		entry->n_cached = call.count;
 	}
+	check_own_options(entry, entry->next_index);
 	entry->n_cached--;
 	*number = px_range_number(&entry->range, entry->next_index++);
 	return true;

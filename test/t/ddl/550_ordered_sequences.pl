@@ -45,6 +45,13 @@ while (my $line = <DATA>)
 end_group();
 
 my $node = $cluster->node(1);
+$sessions[0]->query('CREATE SEQUENCE block; CREATE SEQUENCE full_up MAXVALUE 2; CREATE SEQUENCE round MAXVALUE 2 CYCLE');
+$sessions[0]->query(q{SELECT nextval('block'), nextval('full_up'), nextval('round') FROM generate_series(1, 2)});
+for ([ block => 'INCREMENT 100' ], [ full_up => 'MAXVALUE 9' ], [ round => 'MAXVALUE 9' ])
+{
+	$cluster->node(2)->fails("BEGIN; ALTER SEQUENCE $_->[0] $_->[1]; SELECT nextval('$_->[0]')", '0A000', qr/before they are committed/,
+		"nextval() does not ignore its transaction's options: @$_");
+}
 $cluster->same_everywhere('SELECT id, version, restarted, start_value, start_called FROM paxos.ordered_sequence ORDER BY id',
 	'all nodes have the same catalog');
 is($node->sql(q{SELECT count(*) FROM paxos.ordered_sequence WHERE relid NOT IN (SELECT seqrelid FROM pg_sequence)}),
@@ -183,6 +190,13 @@ __DATA__
 2 CREATE TABLE widened (id serial); ALTER SEQUENCE widened_id_seq AS bigint MAXVALUE 2147483647
 3 SELECT data_type, max_value FROM pg_sequences WHERE sequencename = 'widened_id_seq'
 2 SELECT nextval('t_id_seq')
+-- options of the own transaction
+1 CREATE SEQUENCE own; SELECT nextval('own')
+1 SELECT nextval('own')
+2 BEGIN; ALTER SEQUENCE own INCREMENT 100; ALTER SEQUENCE own INCREMENT 1 MAXVALUE 50; SELECT nextval('own'); COMMIT
+2 BEGIN; ALTER SEQUENCE own INCREMENT 10 RESTART 4; SELECT nextval('own'), nextval('own'); COMMIT
+3 CREATE SEQUENCE bounded
+3 BEGIN; ALTER SEQUENCE bounded MAXVALUE 2; SELECT nextval('bounded'), nextval('bounded'); SELECT nextval('bounded'); ROLLBACK
 -- restarts
 2 ALTER SEQUENCE s RESTART WITH 500
 3 SELECT nextval('s')
