@@ -9,12 +9,8 @@
  */
 #include "postgres.h"
 
-#include "catalog/pg_class.h"
-
 #include "convert/convertible.h"
-#include "ddl/deparse/printable.h"
 #include "ddl/deparse/query.h"
-#include "tables/cascade.h"
 
 /* Each query describes what it finds in relation $1. */
 static const struct
@@ -49,13 +45,6 @@ static const struct
 void
 paxos_require_convertible(Oid relid, int sqlstate)
 {
-	ListCell *lc;
-
-	foreach (lc, paxos_table_parts(relid))
-	{
-		if (((ObjectAddress *) lfirst(lc))->classId == RelationRelationId)
-			paxos_refuse_length_checks(lfirst(lc));
-	}
 	for (int i = 0; i < lengthof(states); i++)
 	{
 		List *found = paxos_ddl_texts_of(states[i].query, relid);

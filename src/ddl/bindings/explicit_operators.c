@@ -222,7 +222,7 @@ spell_out(Node *node, void *query)
 	return node;
 }
 
-/* PostgreSQL compares these with those of a parent, which can have been converted or rebuilt, and with expressions in queries. */
+/* PostgreSQL compares these with those of a parent, and with expressions in queries.  So a length check in one is rejected. */
 static bool
 is_compared(const ObjectAddress *part)
 {

@@ -60,7 +60,6 @@
 #include "ddl/catalog/object_use.h"
 #include "ddl/catalog/row_type.h"
 #include "ddl/deparse/object.h"
-#include "ddl/deparse/printable.h"
 #include "ddl/deparse/query.h"
 #include "ddl/deparse/round_trip.h"
 #include "ddl/trial/scratch_name.h"
@@ -620,9 +619,6 @@ paxos_loadable_check_new(const ObjectAddress *object)
 	foreach (lc, parts_of(object))
 		paxos_require_original_built_ins(lfirst(lc), false);
 	paxos_loadable_check_altered(object);
-	if (object->classId == ProcedureRelationId &&
-		func_volatile(object->objectId) == PROVOLATILE_IMMUTABLE)
-		paxos_refuse_length_checks(object);
 	foreach (lc, parts_of(object))
 	{
 		char *problem = paxos_round_trip_problem(lfirst(lc));

@@ -275,8 +275,7 @@ paxos_rebuilt_check(const PaxosDdlOp *op, const List *before)
 	{
 		const Definition *now = lfirst(la);
 
-		if (now->address.classId == RelationRelationId)
-			paxos_refuse_length_checks(&now->address);
+		paxos_refuse_length_checks(&now->address);
 		foreach (lb, before)
 		{
 			const Definition *former = lfirst(lb);

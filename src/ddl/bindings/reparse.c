@@ -1028,6 +1028,7 @@ paxos_reparse_check_names(Oid class_id, Oid object_id)
 	paxos_reparse_check_casts(trees);
 	(void) refuse_names(trees, NULL);
 	paxos_require_printable(trees);
+	paxos_refuse_length_checks(&part);
 	if (class_id == ConstraintRelationId && converts_row(trees, NULL) && !is_of_domain(object_id))
 		ereport(
 			ERROR,

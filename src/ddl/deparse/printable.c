@@ -217,15 +217,12 @@ void
 paxos_refuse_length_checks(const ObjectAddress *part)
 {
 	if (length_checks((Node *) paxos_stored_trees(part)) != NIL)
-		ereport(
-			ERROR,
-			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-			 errmsg(
-				 "an implicit cast to a limited length in an expression of \"%s\" cannot be replicated",
-				 part->classId == RelationRelationId ? get_rel_name(part->objectId)
-													 : get_func_name(part->objectId)),
-			 errdetail("Its text would truncate a value that is too long."),
-			 errhint("Make the cast explicit.")));
+		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("an implicit cast to a limited length in %s cannot be replicated",
+							   getObjectDescription(part, false)),
+						errdetail("Its text would truncate a value that is too long."),
+						errhint("Give the argument the type of the parameter, or make the cast "
+								"explicit and check the length with a constraint.")));
 }
 
 /* ---- literals ---- */

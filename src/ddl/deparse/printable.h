@@ -17,7 +17,7 @@ extern void paxos_require_printable(Node *tree);
 /* Neither covers an implicit cast that rejects a long value, whereas its text would truncate it.  This turns those into calls. */
 extern void paxos_keep_length_checks(Node *tree);
 
-/* Raises 0A000 for one, in code that every node runs.  Its node would stop at a row that others accept. */
+/* Raises 0A000 if the part still has one. */
 extern void paxos_refuse_length_checks(const ObjectAddress *part);
 
 /* A literal in INSERT ... SELECT.  It is printed as it was typed, although it has been read with the type of its column. */

@@ -30,11 +30,20 @@ for my $expression ($nested, 'EXTRACT(hour FROM e)', @arrays)
 	like($n->try("CREATE VIEW v AS SELECT $expression $from; SELECT paxos_replicate_database()")->{err}, qr/0A000.*cannot be part of/s, "an obstacle: $expression");
 	$n->sql('DROP VIEW v');
 }
-$n->sql(q{CREATE TABLE p (s text CHECK (takes(s) <> '')) PARTITION BY LIST (s); CREATE INDEX i ON p (takes(s))});
-like($n->try('SELECT paxos_replicate_database()')->{err}, qr/limited length in an expression of "i"/, 'an obstacle: a length check in an index');
-$n->sql('DROP INDEX i; CREATE FUNCTION passes(s text) RETURNS text IMMUTABLE RETURN takes(s)');
-like($n->try('SELECT paxos_replicate_database()')->{err}, qr/limited length in an expression of "passes"/, 'or in an immutable function');
-$n->sql('DROP FUNCTION passes; CREATE TEXT SEARCH CONFIGURATION own (COPY = simple)');
+$n->sql('CREATE TABLE p (s text) PARTITION BY LIST (s)');
+my %length_checks = (
+	'CREATE INDEX i ON p (takes(s))' => 'DROP INDEX i',
+	q{ALTER TABLE p ADD CONSTRAINT k CHECK (takes(s) <> '')} => 'ALTER TABLE p DROP CONSTRAINT k',
+	'ALTER TABLE p ADD g text GENERATED ALWAYS AS (takes(s)) STORED' => 'ALTER TABLE p DROP g',
+	'ALTER TABLE p ALTER s SET DEFAULT takes(version())' => 'ALTER TABLE p ALTER s DROP DEFAULT');
+my %converted = (%length_checks, 'CREATE FUNCTION passes(s text) RETURNS text RETURN takes(s)' => 'DROP FUNCTION passes',
+	'CREATE VIEW passes AS SELECT takes(s) FROM p' => 'DROP VIEW passes');
+for my $sql (sort keys %converted)
+{
+	like($n->try("$sql; SELECT paxos_replicate_database()")->{err}, qr/0A000.*limited length/s, "an obstacle: $sql");
+	$n->sql($converted{$sql});
+}
+$n->sql('CREATE TEXT SEARCH CONFIGURATION own (COPY = simple)');
 for my $insertion (q{(d) SELECT '01/02/2020'}, q{(d) SELECT 'Today'}, q{(c) SELECT 'public.own'})
 {
 	$n->sql("SET DateStyle = DMY; CREATE OR REPLACE PROCEDURE old() BEGIN ATOMIC INSERT INTO events $insertion; END");
@@ -47,7 +56,10 @@ like($n->try('ALTER TABLE r ALTER s TYPE text')->{err}, qr/limited length/, 'a r
 $n->sql('CREATE CAST (text AS mood) WITH INOUT AS ASSIGNMENT; CREATE PROCEDURE assigns(s text) BEGIN ATOMIC UPDATE events SET e = s; END');
 is($n->try("$_ DROP CAST (text AS mood)")->{sqlstate}, '2BP01', 'an assignment needs its cast') for '', 'BEGIN;';
 is($n->try('DROP PROCEDURE assigns; CREATE VIEW casts AS SELECT s::mood FROM p; DROP CAST (text AS mood)')->{err}, '', 'an explicit cast does not');
-is($n->try('CREATE TABLE p1 PARTITION OF p DEFAULT')->{err}, '', 'a partition gets the one in a converted constraint');
+like($n->try($_)->{err}, qr/0A000.*limited length/s, "a length check does not come to truncate: $_")
+  for sort(keys %length_checks), q{CREATE TABLE q (s text CHECK (takes(s) <> ''))}, 'CREATE TABLE q (s text) PARTITION BY LIST (takes(s))',
+  q{CREATE DOMAIN d AS text CHECK (takes(VALUE) <> '')}, 'CREATE INDEX CONCURRENTLY ON r (takes(s::text))',
+  q{BEGIN; CREATE TABLE q (s short CHECK (takes(s) <> '')); ALTER TABLE q ALTER s TYPE text};
 is($n->try("CREATE VIEW v AS SELECT $_ $from")->{sqlstate}, '0A000', "no text for $_") for @arrays;
 
 my @expressions = (
