@@ -3,8 +3,8 @@
  *	  A change of a column's type must not bring a further role's code into a definition.
  *
  * PostgreSQL parses the constraints, indexes and statistics that use the column or attribute again.  Replicated DDL does that
- * without the session's search path, so a call can get an overload or implicit cast that the statement would not have found.
- * The trial does not show that.  So each definition is compared with its former self, which has the same name.
+ * on every node, where a call can get another role's overload or implicit cast.  So each definition is compared with its former
+ * self, which has the same name.  For calls that the search path moves to another schema, see ddl/origin/rebound.c.
  *
  * No state.
  */

@@ -36,6 +36,7 @@
 #include "catalog/pg_trigger.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
+#include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
@@ -65,6 +66,7 @@
 #include "ddl/origin/not_null.h"
 #include "ddl/origin/partition.h"
 #include "ddl/origin/partition_tree.h"
+#include "ddl/origin/rebound.h"
 #include "ddl/origin/rename.h"
 #include "ddl/origin/retry.h"
 #include "ddl/origin/rewrite.h"
@@ -198,10 +200,17 @@ execute_clauses(PaxosAlter *s, PaxosUtility *u, AlterTableStmt *stmt, List *belo
 	return foreign_keys;
 }
 
+typedef struct Trial
+{
+	AlterTableStmt *stmt;
+	PaxosRebound rebound;
+} Trial;
+
 static void
 try_clauses(PaxosAlter *s, PaxosUtility *u, void *arg)
 {
-	AlterTableStmt *stmt = copyObject((AlterTableStmt *) arg);
+	Trial *trial = arg;
+	AlterTableStmt *stmt = copyObject(trial->stmt);
 	char *volatile definition = NULL;
 	char *volatile foreign_keys = NULL;
 	List *below;
@@ -215,11 +224,12 @@ try_clauses(PaxosAlter *s, PaxosUtility *u, void *arg)
 	{
 		foreign_keys = execute_clauses(s, u, stmt, below);
 		definition = paxos_rehearse_expect(s->table);
+		trial->rebound = paxos_rebound_of(s->effect);
 	}
 	PAXOS_END_TRIAL();
 	(void) paxos_ddl_role_suffices(&s->op);
 	s->op.sql = s->sql.data;
-	if (s->sql.len > 0 && (s->op.flags & PAXOS_DDL_TREE) == 0)
+	if (s->sql.len > 0 && (s->op.flags & PAXOS_DDL_TREE) == 0 && trial->rebound.drop == NIL)
 		paxos_rehearse_alter(&s->op, s->table, definition);
 	if (*foreign_keys != '\0')
 	{
@@ -227,6 +237,18 @@ try_clauses(PaxosAlter *s, PaxosUtility *u, void *arg)
 		s->reads_rows_of = s->table;
 		paxos_partition_append(&s->sql, foreign_keys);
 	}
+}
+
+/* The statements are true of the tables as they were tried.  Returns false if one has been changed since. */
+static bool
+alter_in_parts(PaxosAlter *s, const Trial *trial)
+{
+	s->op.sql = s->sql.data;
+	UnlockRelationOid(s->table, AccessShareLock);
+	if (!paxos_ddl_reserve(&s->op))
+		return false;
+	paxos_split_around(s->u, trial->rebound.drop, trial->stmt, s->table, trial->rebound.create);
+	return true;
 }
 
 /* For a statement that is sent as it was typed, and that PostgreSQL only has to check. */
@@ -437,6 +459,7 @@ alter_table(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 {
 	AlterTableCmd *first = linitial_node(AlterTableCmd, stmt->cmds);
 	PaxosAlter s;
+	Trial trial;
 	ListCell *lc;
 
 	if (switches_no_trigger(table, stmt) || paxos_split_alter_table(u, stmt, table))
@@ -486,8 +509,11 @@ alter_table(PaxosUtility *u, AlterTableStmt *stmt, Oid table)
 	s.op.flags |= PAXOS_DDL_AS_OWNER;
 	if (superuser() && !paxos_tree_has_owner(table, s.owner) && paxos_ddl_use_superuser(&s.op))
 		s.owner = GetUserId();
-	if (!paxos_alter_try(&s, AlterTableGetLockLevel(stmt->cmds), true, try_clauses, stmt))
+	trial = (Trial){stmt};
+	if (!paxos_alter_try(&s, AlterTableGetLockLevel(stmt->cmds), true, try_clauses, &trial))
 		return false;
+	if (trial.rebound.drop != NIL)
+		return alter_in_parts(&s, &trial);
 	if (s.sql.len == 0)
 		return paxos_alter_nothing(&s, CMDTAG_ALTER_TABLE);
 	check_owner_may_create(&s);

@@ -75,6 +75,7 @@
 #include "ddl/origin/not_null.h"
 #include "ddl/origin/object.h"
 #include "ddl/origin/object_clauses.h"
+#include "ddl/origin/rebound.h"
 #include "ddl/origin/restore.h"
 #include "ddl/origin/retry.h"
 #include "ddl/origin/statement.h"
@@ -641,12 +642,19 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 		int nest_level;
 		PaxosDdlOp needs = {0};
 		bool has_new_text = rewrites_query(stmt, object);
+		const PaxosEffect *effect;
 
 		if (IsA(stmt, AlterTableStmt) && (op.flags & PAXOS_DDL_VALUES) != 0)
 			paxos_attributes_check_users(object->objectId, (AlterTableStmt *) stmt);
-		if ((has_missed(paxos_effect_of(&trial_u), object) && !IsA(stmt, CommentStmt)) ||
+		effect = paxos_effect_of(&trial_u);
+		if ((has_missed(effect, object) && !IsA(stmt, CommentStmt)) ||
 			!has_taken_effect(stmt, object))
 			paxos_effect_report_missed(before.name);
+
+		/* The constraints of a foreign table are sent as the trial has left them. */
+		if (paxos_rebound_of(effect).drop != NIL && !paxos_object_is_foreign_table(object))
+			paxos_object_refuse(object, "a change of the functions or operators of an expression",
+								"Drop the expressions that use the attribute first.");
 		if (paxos_owned_by_statement(stmt) != NIL)
 			(void) need_owning_table(&op, object);
 		nest_level = paxos_deparse_begin();

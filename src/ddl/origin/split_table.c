@@ -30,6 +30,7 @@
 #include "base/compat.h"
 #include "base/search_path.h"
 #include "base/stand_aside.h"
+#include "base/trial.h"
 #include "ddl/apply/alter.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/origin/foreign_key.h"
@@ -236,6 +237,22 @@ paxos_split_alter_table(PaxosUtility *u, const AlterTableStmt *stmt, Oid table)
 		return split_sequence_names(u, stmt, table);
 	run_parts(u, parts);
 	return true;
+}
+
+void
+paxos_split_around(PaxosUtility *u, List *before, const AlterTableStmt *stmt, Oid table,
+				   List *after)
+{
+	AlterTableStmt *alter = (AlterTableStmt *) copyObjectImpl(stmt);
+	ListCell *lc;
+
+	alter->relation->schemaname = kept_name(table)->schemaname;
+	paxos_ddl_in_transaction = true;
+	foreach (lc, before)
+		paxos_ddl_run_text(lfirst(lc));
+	run_parts(u, list_make1(alter));
+	foreach (lc, after)
+		paxos_ddl_run_text(lfirst(lc));
 }
 
 /* ---- ALTER TYPE ... CASCADE ---- */

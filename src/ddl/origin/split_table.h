@@ -15,6 +15,10 @@ extern bool paxos_split_alter_table(PaxosUtility *u, const AlterTableStmt *stmt,
 extern bool paxos_split_alter_type(PaxosUtility *u, ObjectAddress *type);
 extern bool paxos_split_create_partition(PaxosUtility *u, const CreateStmt *stmt);
 
+/* In an attempt: ALTER TABLE between other statements, which are given as strings. */
+extern void paxos_split_around(PaxosUtility *u, List *before, const AlterTableStmt *stmt, Oid table,
+							   List *after);
+
 /* CREATE SCHEMA with elements, in an attempt. */
 extern void paxos_split_create_schema(PaxosUtility *u, const CreateSchemaStmt *stmt);
 

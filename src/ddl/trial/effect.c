@@ -17,8 +17,13 @@
 #include "catalog/indexing.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
+#include "catalog/pg_namespace.h"
+#include "catalog/pg_operator.h"
+#include "catalog/pg_statistic_ext.h"
 #include "catalog/pg_trigger.h"
+#include "nodes/nodeFuncs.h"
 #include "storage/ipc.h"
+#include "utils/array.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/syscache.h"
@@ -29,6 +34,7 @@
 #include "ddl/catalog/object_use.h"
 #include "ddl/trial/effect.h"
 #include "tables/cascade.h"
+#include "tables/stored_tree.h"
 #include "tables/table.h"
 
 static PaxosEffect *recording = NULL;
@@ -71,6 +77,67 @@ spare_session_table(Oid trigger)
 	table_close(catalog, RowExclusiveLock);
 }
 
+static void
+add_operator(List **schemas, Oid opno)
+{
+	*schemas =
+		lappend_oid(*schemas, paxos_object_schema(&(ObjectAddress){OperatorRelationId, opno, 0}));
+}
+
+static bool
+add_calls(Node *node, void *context)
+{
+	List **schemas = context;
+	ListCell *lc;
+
+	if (node == NULL)
+		return false;
+	if (IsA(node, FuncExpr) && paxos_cast_operand(node) == NULL)
+		*schemas = lappend_oid(*schemas, get_func_namespace(((FuncExpr *) node)->funcid));
+	else if (IsA(node, OpExpr) || IsA(node, DistinctExpr) || IsA(node, NullIfExpr))
+		add_operator(schemas, ((OpExpr *) node)->opno);
+	else if (IsA(node, ScalarArrayOpExpr))
+		add_operator(schemas, ((ScalarArrayOpExpr *) node)->opno);
+	foreach (lc, IsA(node, RowCompareExpr) ? ((RowCompareExpr *) node)->opnos : NIL)
+		add_operator(schemas, lfirst_oid(lc));
+	return expression_tree_walker(node, add_calls, context);
+}
+
+static void
+add_exclusion_operators(List **schemas, Oid index)
+{
+	HeapTuple row = SearchSysCacheCopy1(CONSTROID, ObjectIdGetDatum(get_index_constraint(index)));
+	bool isnull = true;
+	Datum stored =
+		row != NULL ? SysCacheGetAttr(CONSTROID, row, Anum_pg_constraint_conexclop, &isnull) : 0;
+	ArrayType *operators = isnull ? NULL : DatumGetArrayTypeP(stored);
+
+	for (int i = 0; operators != NULL && i < ARR_DIMS(operators)[0]; i++)
+		add_operator(schemas, ((Oid *) ARR_DATA_PTR(operators))[i]);
+}
+
+/* The schema of each function and operator that its text names, in order.  Built-in ones at the end are left out. */
+static List *
+schemas_of_calls(const ObjectAddress *part)
+{
+	List *schemas = NIL;
+
+	(void) add_calls((Node *) paxos_stored_trees(part), &schemas);
+	if (part->classId == RelationRelationId)
+		add_exclusion_operators(&schemas, part->objectId);
+	while (schemas != NIL && llast_oid(schemas) == PG_CATALOG_NAMESPACE)
+		schemas = list_delete_last(schemas);
+	return schemas;
+}
+
+static bool
+can_be_rebuilt(const ObjectAddress *object)
+{
+	return object->classId == ConstraintRelationId || object->classId == StatisticExtRelationId ||
+		   (object->classId == RelationRelationId &&
+			OidIsValid(IndexGetRelation(object->objectId, true)));
+}
+
 /* The hook is called before the catalog rows are deleted. */
 static PaxosDropped *
 describe_dropped(const ObjectAddress *object, const ObjectAccessDrop *drop)
@@ -90,6 +157,11 @@ describe_dropped(const ObjectAddress *object, const ObjectAccessDrop *drop)
 	{
 		dropped->table = IndexGetRelation(object->objectId, true);
 		dropped->name = get_rel_name(object->objectId);
+	}
+	if (dropped->is_internal && can_be_rebuilt(object))
+	{
+		dropped->identity = getObjectIdentity(object, true);
+		dropped->schemas = schemas_of_calls(object);
 	}
 	find_holder(dropped);
 	if (object->classId == TriggerRelationId)
@@ -216,6 +288,31 @@ paxos_effect_rebuilt(const PaxosEffect *effect, Oid table, const char *name)
 	const PaxosDropped *dropped = paxos_effect_dropped(effect, table, name);
 
 	return dropped != NULL && dropped->is_internal;
+}
+
+List *
+paxos_effect_rebound(const PaxosEffect *effect)
+{
+	List *rebound = NIL;
+	ListCell *lc;
+	ListCell *ld;
+
+	foreach (lc, effect->dropped != NIL ? effect->created : NIL)
+	{
+		ObjectAddress *part = lfirst(lc);
+		char *identity = can_be_rebuilt(part) ? getObjectIdentity(part, true) : NULL;
+
+		foreach (ld, identity != NULL ? effect->dropped : NIL)
+		{
+			const PaxosDropped *former = lfirst(ld);
+
+			if (former->object.classId == part->classId && former->identity != NULL &&
+				strcmp(former->identity, identity) == 0 &&
+				!equal(former->schemas, schemas_of_calls(part)))
+				rebound = list_append_unique_ptr(rebound, part);
+		}
+	}
+	return rebound;
 }
 
 void

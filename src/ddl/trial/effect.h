@@ -16,6 +16,8 @@ typedef struct PaxosDropped
 	bool is_internal;     /* PostgreSQL has dropped it for its own purposes, as to build it again */
 	Oid table;            /* of an index or constraint, which also has a name */
 	char *name;
+	char *identity; /* of a constraint, index or statistics object that is built again */
+	List *schemas;  /* of its calls */
 
 	/* What it is, or is part of.  PAXOS_PLACE_LOCAL also stands for what only implements another object, as a row type does. */
 	PaxosPlace place;
@@ -51,6 +53,9 @@ extern const PaxosDropped *paxos_effect_dropped(const PaxosEffect *effect, Oid t
 
 /* Has ALTER COLUMN ... TYPE built the index or constraint of this name again?  It does the same on every node. */
 extern bool paxos_effect_rebuilt(const PaxosEffect *effect, Oid table, const char *name);
+
+/* The rebuilt objects in which a call has moved to another schema, as ObjectAddress *.  An index stands for its constraint. */
+extern List *paxos_effect_rebound(const PaxosEffect *effect);
 
 /* 40001: PostgreSQL has looked the name up again in the trial, and found another object. */
 extern void paxos_effect_report_missed(const char *name) pg_attribute_noreturn();

@@ -25,8 +25,9 @@ like($n->try("$all CREATE FUNCTION $_(p record) RETURNS int $body", user => 'app
 
 $n->sql("$all CREATE FUNCTION many(int[]) RETURNS int $body; CREATE FUNCTION length(text) RETURNS int $body", user => 'app');
 like($n->try('CREATE POLICY p ON t USING (many(id, 2) = 1)')->{err}, qr/0A000.*would mean/s, 'the calls of a new policy are checked');
-like($n->try($_)->{err}, qr/length\(text\) would capture a call/, "an overload that pg_catalog hides is not taken up: $_")
-  for 'ALTER TABLE t ALTER z TYPE text', 'BEGIN; ALTER TABLE t ALTER z TYPE text';
+my $callees = q{SELECT string_agg(DISTINCT refobjid::regprocedure::text, ' ') FROM pg_depend d JOIN pg_constraint c ON c.oid = objid
+	WHERE refclassid = 'pg_proc'::regclass AND conrelid = };
+is($n->sql("BEGIN; ALTER TABLE t ALTER z TYPE text; $callees 't'::regclass"), '', 'an overload that pg_catalog hides is not taken up');
 is($n->try("$all $_")->{err}, '', "beside an overload, this works: $_")
   for 'ALTER TABLE t ALTER id TYPE bigint', 'CREATE INDEX ON t (length(z))', 'CREATE INDEX CONCURRENTLY ON t (length(z))',
   'CREATE VIEW lengths AS SELECT length(z) FROM t', 'CREATE TABLE u (LIKE t INCLUDING ALL)', 'ALTER FUNCTION length(int) COST 5',
@@ -34,7 +35,8 @@ is($n->try("$all $_")->{err}, '', "beside an overload, this works: $_")
   q{BEGIN; CREATE VIEW theirs AS SELECT public.length(''::text); CREATE VIEW ours AS SELECT length(1); COMMIT};
 
 $n->sql("$all CREATE TABLE theirs_too (id int, z int CHECK (length(z) > 0)); ALTER TABLE theirs_too OWNER TO app");
-like($n->try('ALTER TABLE theirs_too ALTER z TYPE text, ADD CHECK (length(id) > 0)')->{err}, qr/would capture a call.*unused_overloads/s, 'the result is checked, too');
+is($n->sql("BEGIN; ALTER TABLE theirs_too ALTER z TYPE text, ADD CHECK (length(id) > 0); $callees 'theirs_too'::regclass"), 'length(integer)',
+	'nor in a table of its owner');
 
 $n->sql("CREATE FUNCTION local_call(pair) RETURNS int $body; CREATE VIEW local_view AS SELECT local_call(ROW(1, 2))");
 $n->sql("CREATE FUNCTION local_call(record) RETURNS int $body", user => 'app');
@@ -85,9 +87,11 @@ CREATE FUNCTION score(anyelement) RETURNS int $body;
 CREATE TABLE scored (a int CHECK (score(a) > 0));
 CREATE TABLE scored_too () INHERITS (scored);
 SQL
-like($n->try($_)->{err}, qr/would capture a call/, "each rebuilt definition counts: $_")
-  for 'ALTER TYPE single ALTER ATTRIBUTE a TYPE text', 'ALTER TABLE plain ALTER a TYPE text', 'ALTER TABLE u ALTER z TYPE text',
-  'CREATE CAST (mood AS int) WITH FUNCTION number(mood) AS IMPLICIT; ALTER TABLE plain ALTER b TYPE mood USING NULL';
+like($n->try($_)->{err}, qr/0A000.*cannot change the functions/s, "a constraint of a domain counts: $_")
+  for 'ALTER TYPE single ALTER ATTRIBUTE a TYPE text', 'ALTER TABLE plain ALTER a TYPE text';
+is($n->sql("BEGIN; ALTER TABLE u ALTER z TYPE text; $callees 'child'::regclass"), '', 'so does that of a child');
+is($n->sql("CREATE CAST (mood AS int) WITH FUNCTION number(mood) AS IMPLICIT; BEGIN; ALTER TABLE plain ALTER b TYPE mood USING NULL; $callees 'plain'::regclass"),
+	'abs(mood)', 'an overload is preferred to an implicit cast, as in PostgreSQL');
 is($n->try($_)->{err}, '', "this is no capture: $_") for 'ALTER TABLE plain ALTER c TYPE bigint', 'CREATE TABLE audited PARTITION OF audit DEFAULT',
   'BEGIN; ALTER TABLE scored DROP CONSTRAINT scored_a_check, ALTER a TYPE bigint, ADD CHECK (number(a) > 0)';
 
@@ -112,6 +116,7 @@ $admin->query('BEGIN; ALTER TABLE scored ALTER a TYPE text');
 $m->sql("CREATE FUNCTION score(text) RETURNS int $body", user => 'app');
 like($admin->query('COMMIT'), qr/40001/, 'an overload that precedes the commit is a conflict');
 $admin->close;
+like($n->try('ALTER TABLE scored ALTER a TYPE text')->{err}, qr/score\(text\) would capture a call/, 'and an older one is rejected');
 
 $n->sql(<<'SQL');
 CREATE SCHEMA AUTHORIZATION CURRENT_USER;
