@@ -71,6 +71,7 @@
 #include "ddl/deparse/suspect.h"
 #include "ddl/deparse/table_rules.h"
 #include "ddl/origin/attribute.h"
+#include "ddl/origin/copied_statistics.h"
 #include "ddl/origin/members.h"
 #include "ddl/origin/not_null.h"
 #include "ddl/origin/object.h"
@@ -320,6 +321,18 @@ is_other_than_meant(const ObjectAddress *object, Oid nsp, Oid relation, const Pa
 			!paxos_effect_created(effect, object->classId, object->objectId, 0));
 }
 
+/* LIKE can have copied them.  Returns their statements, or NULL. */
+static char *
+column_comments(Oid relid)
+{
+	List *sql = paxos_ddl_texts_of(
+		"SELECT string_agg(format('COMMENT ON COLUMN %s.%I IS %L', $1, attname, col_description($1, attnum)), '; ')"
+		" FROM pg_attribute WHERE attrelid = $1 AND attnum > 0 AND col_description($1, attnum) IS NOT NULL",
+		relid);
+
+	return sql != NIL ? linitial(sql) : NULL;
+}
+
 bool
 paxos_object_create(PaxosUtility *u, ObjectType type, Node *name, Oid relation, bool replace)
 {
@@ -329,6 +342,8 @@ paxos_object_create(PaxosUtility *u, ObjectType type, Node *name, Oid relation, 
 	Oid nsp;
 	Oid family;
 	volatile bool redirected = false;
+	List *volatile statistics = NIL;
+	char *volatile comments = NULL;
 
 	begin(u);
 	op.kind = PAXOS_DDL_CREATE_OBJECT;
@@ -361,6 +376,14 @@ paxos_object_create(PaxosUtility *u, ObjectType type, Node *name, Oid relation, 
 			redirected = true;
 		else
 		{
+			if (type == OBJECT_FOREIGN_TABLE)
+			{
+				int nest_level = paxos_deparse_begin();
+
+				statistics = paxos_copied_statistics_postpone(object.objectId);
+				comments = column_comments(object.objectId);
+				AtEOXact_GUC(true, nest_level);
+			}
 			write_new(&op, &object, nsp);
 			paxos_privileges_send(&op, &object);
 		}
@@ -368,7 +391,15 @@ paxos_object_create(PaxosUtility *u, ObjectType type, Node *name, Oid relation, 
 			write_loose_members(&op, family, members);
 	}
 	PAXOS_END_TRIAL();
-	return !redirected && (op.sql == NULL || paxos_object_send(u, &op));
+	if (statistics != NIL || comments != NULL)
+		paxos_ddl_continue_as_transaction();
+	if (redirected || (op.sql != NULL && !paxos_object_send(u, &op)))
+		return false;
+	if (statistics != NIL)
+		paxos_copied_statistics_create(statistics);
+	if (comments != NULL)
+		paxos_ddl_run_text(comments);
+	return true;
 }
 
 /* ------------------------------------------------------------------

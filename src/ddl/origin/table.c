@@ -17,31 +17,26 @@
 #include "access/relation.h"
 #include "access/table.h"
 #include "access/xact.h"
-#include "catalog/dependency.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
-#include "catalog/pg_statistic_ext.h"
-#include "commands/comment.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
-#include "utils/ruleutils.h"
 
 #include "base/trial.h"
 #include "base/utility.h"
 #include "command/command.h"
-#include "ddl/apply/statement.h"
 #include "ddl/bindings/loadable.h"
-#include "ddl/bindings/reparse.h"
 #include "ddl/deparse/query.h"
 #include "ddl/deparse/table.h"
 #include "ddl/deparse/table_query.h"
 #include "ddl/deparse/table_rules.h"
 #include "ddl/origin/clauses.h"
+#include "ddl/origin/copied_statistics.h"
 #include "ddl/origin/foreign_key.h"
 #include "ddl/origin/inheritance.h"
 #include "ddl/origin/members.h"
@@ -54,10 +49,8 @@
 #include "ddl/origin/unlogged.h"
 #include "ddl/trial/rehearse.h"
 #include "ddl/trial/scratch_storage.h"
-#include "replicated/database.h"
 #include "table_locks/trial_locks.h"
 #include "tables/object.h"
-#include "tables/stored_tree.h"
 #include "tables/table.h"
 
 static bool
@@ -97,79 +90,6 @@ may_have_rest(const CreateStmt *stmt, Oid relid)
 	return may;
 }
 
-typedef struct Statistics
-{
-	char *sql;
-	Node *stmt;
-	char *comment; /* a statement, or NULL */
-} Statistics;
-
-/*
- * As in PostgreSQL, the statement has the stored expressions.  To parse their text could call the functions of domains, and so
- * run the code of the source table's owner.
- */
-static Statistics *
-describe_statistics(const ObjectAddress *object)
-{
-	Statistics *statistics = palloc0(sizeof(Statistics));
-	char *comment = GetComment(object->objectId, object->classId, 0);
-	List *trees = paxos_stored_trees(object);
-	int n = 0;
-	ListCell *lc;
-
-	paxos_reparse_check_fields((Node *) trees);
-	statistics->sql = pg_get_statisticsobjdef_string(object->objectId);
-	statistics->stmt = paxos_ddl_parse_one(statistics->sql, T_CreateStatsStmt);
-	((CreateStatsStmt *) statistics->stmt)->transformed = true;
-	foreach (lc, ((CreateStatsStmt *) statistics->stmt)->exprs)
-	{
-		if (lfirst_node(StatsElem, lc)->expr != NULL)
-			lfirst_node(StatsElem, lc)->expr = list_nth(linitial(trees), n++);
-	}
-	if (comment != NULL)
-		statistics->comment = psprintf("COMMENT ON STATISTICS %s IS %s", paxos_object_name(object),
-									   quote_literal_cstr(comment));
-	return statistics;
-}
-
-/* LIKE can have copied statistics objects.  They are dropped again; returns their descriptions. */
-static List *
-postpone_statistics(Oid relid)
-{
-	Relation rel = table_open(relid, NoLock);
-	List *statistics = RelationGetStatExtList(rel);
-	List *postponed = NIL;
-	ListCell *lc;
-
-	table_close(rel, NoLock);
-	foreach (lc, paxos_database_replicated() ? statistics : NIL)
-	{
-		ObjectAddress object = {StatisticExtRelationId, lfirst_oid(lc), 0};
-
-		postponed = lappend(postponed, describe_statistics(&object));
-		performDeletion(&object, DROP_RESTRICT, PERFORM_DELETION_INTERNAL);
-		CommandCounterIncrement();
-	}
-	return postponed;
-}
-
-static void
-create_statistics(List *postponed)
-{
-	int nest_level = paxos_deparse_begin(); /* they are read as they were written */
-	ListCell *lc;
-
-	foreach (lc, postponed)
-	{
-		const Statistics *statistics = lfirst(lc);
-
-		paxos_ddl_run_parsed(statistics->sql, statistics->stmt);
-		if (statistics->comment != NULL)
-			paxos_ddl_run_text(statistics->comment);
-	}
-	AtEOXact_GUC(true, nest_level);
-}
-
 /* What a column's clauses and LIKE have brought, and CREATE TABLE cannot say. */
 static void
 append_rest(PaxosDdlOp *op, const CreateStmt *stmt, Oid relid)
@@ -197,7 +117,7 @@ deparse_new_table(PaxosDdlOp *op, const CreateStmt *stmt, Oid relid, PaxosChild 
 
 	paxos_ddl_check_column_names(relid);
 	nest_level = paxos_deparse_begin();
-	*statistics = postpone_statistics(relid);
+	*statistics = paxos_copied_statistics_postpone(relid);
 	if (stmt->inhRelations != NIL)
 		paxos_child_tried(child, relid);
 	op->sql = paxos_deparse_table(relid, NULL, stmt->if_not_exists, false, false);
@@ -282,7 +202,7 @@ create_table(PaxosUtility *u, void *arg)
 	if (!paxos_ddl_submit(&op))
 		return false;
 	if (statistics != NIL)
-		create_statistics(statistics);
+		paxos_copied_statistics_create(statistics);
 	if (stmt->inhRelations != NIL)
 		paxos_child_finish(&child, get_relname_relid(stmt->relation->relname, nsp));
 	return true;
