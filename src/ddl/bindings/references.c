@@ -34,6 +34,8 @@ typedef struct Writer
 	StringInfo out;
 	Scope *scope;
 	bool shows_names; /* within a call whose result can contain the names of a row's fields */
+	const Node
+		*nameless; /* the operand of the nearest test or cast to text, whose names nobody sees */
 } Writer;
 
 static bool write_node(Node *node, void *context);
@@ -86,6 +88,21 @@ write_function_column(StringInfo out, const RangeTblEntry *rte, int column)
 	appendStringInfo(out, ".%d.%d", function, column);
 }
 
+static bool
+has_duplicates(const List *names)
+{
+	List *seen = NIL;
+	ListCell *lc;
+
+	foreach (lc, names)
+	{
+		if (*strVal(lfirst(lc)) != '\0' && list_member(seen, lfirst(lc)))
+			return true;
+		seen = lappend(seen, lfirst(lc));
+	}
+	return false;
+}
+
 /* A column of a join or grouping stands for the columns from which it is computed. */
 static void
 write_var(Writer w, const Var *var)
@@ -101,6 +118,11 @@ write_var(Writer w, const Var *var)
 		return;
 	}
 	rte = rt_fetch(var->varno, w.scope->query->rtable);
+
+	/* The text gives a number to a name that is not unique, and any function can see the names of a whole row. */
+	if (var->varattno == InvalidAttrNumber && (Node *) var != w.nameless &&
+		has_duplicates(rte->eref->colnames))
+		appendStringInfoString(w.out, " duplicates");
 	sources = rte->rtekind == RTE_JOIN ? rte->joinaliasvars : PaxosGroupExpressions(rte);
 	if (sources != NIL)
 	{
@@ -116,7 +138,6 @@ write_var(Writer w, const Var *var)
 	else
 		appendStringInfo(w.out, ".%d%s", var->varattno, PaxosVarIsOfRow(var) ? "" : "'");
 
-	/* The text gives a number to a name that is not unique. */
 	if (w.shows_names && var->varattno == InvalidAttrNumber &&
 		(rte->rtekind == RTE_SUBQUERY || rte->rtekind == RTE_CTE))
 		appendStringInfoString(w.out, nodeToString(rte->eref->colnames));
@@ -252,6 +273,18 @@ only_tests(const Node *node)
 		   (IsA(node, Aggref) && ((const Aggref *) node)->aggfnoid == F_COUNT_ANY);
 }
 
+static const Node *
+nameless_operand(const Node *node)
+{
+	if (IsA(node, NullTest))
+		return (Node *) ((const NullTest *) node)->arg;
+	if (IsA(node, CoerceViaIO))
+		return (Node *) ((const CoerceViaIO *) node)->arg;
+	return only_tests(node)
+			   ? (Node *) linitial_node(TargetEntry, ((const Aggref *) node)->args)->expr
+			   : NULL;
+}
+
 static bool
 makes_json(const Node *node)
 {
@@ -269,6 +302,8 @@ write_node(Node *node, void *context)
 	CHECK_FOR_INTERRUPTS();
 	if (w->shows_names ? only_tests(node) : makes_json(node))
 		return write_node(node, &(Writer){w->out, w->scope, !w->shows_names});
+	if (nameless_operand(node) != NULL)
+		w->nameless = nameless_operand(node);
 	switch (nodeTag(node))
 	{
 		case T_Query:

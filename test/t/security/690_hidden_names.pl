@@ -36,6 +36,9 @@ is($n->try($_)->{err}, '', $_) for 'ALTER TABLE t RENAME TO u', 'ALTER SEQUENCE 
 
 my $from = 'FROM (SELECT 1 AS id, 2 AS id) s';
 is($n->try("CREATE VIEW j AS SELECT $_ $from")->{sqlstate}, '0A000', "the text would rename a key of $_") for 'to_jsonb(s)', 'json_agg(s)';
-is($n->try("CREATE VIEW j AS SELECT $_; DROP VIEW j")->{err}, '', $_) for "to_json(count(s)) $from", 'to_jsonb(s) FROM (SELECT 1 AS id, 2) s', 'json_agg(s) FROM (VALUES (1, 2)) s(a)';
+is($n->try("CREATE VIEW j AS SELECT $_")->{sqlstate}, '0A000', "or of $_")
+  for "to_json(r) FROM (SELECT s AS r $from) o", 'to_json(f) FROM unnest(ARRAY[1], ARRAY[2]) f',
+  'to_json(j) FROM ((SELECT 1 AS id) a CROSS JOIN (SELECT 2 AS id) b) j';
+is($n->try("CREATE VIEW j AS SELECT $_; DROP VIEW j")->{err}, '', $_) for "to_json(count(s)) $from", "s::text, s IS NULL $from", 'to_jsonb(s) FROM (SELECT 1 AS id, 2) s', 'json_agg(s) FROM (VALUES (1, 2)) s(a)';
 
 done_testing;
