@@ -10,19 +10,26 @@
  */
 #include "postgres.h"
 
+#include "access/table.h"
 #include "access/xact.h"
 #include "catalog/pg_authid.h"
+#include "catalog/pg_trigger.h"
 #include "commands/dbcommands.h"
 #include "commands/extension.h"
+#include "commands/trigger.h"
 #include "miscadmin.h"
+#include "parser/parsetree.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
+#include "utils/fmgroids.h"
 #include "utils/guc.h"
 #include "utils/memutils.h"
+#include "utils/rel.h"
 
 #include "base/stand_aside.h"
 #include "base/trial.h"
 #include "ddl/apply/statement.h"
+#include "ddl/bindings/binding.h"
 #include "ddl/deparse/query.h"
 #include "extensions/apply.h"
 #include "extensions/script.h"
@@ -34,6 +41,7 @@ typedef struct Skipped
 } Skipped;
 
 static bool running = false;
+static bool without_triggers = false; /* while one is running */
 static List *skipped =
 	NIL; /* in TopTransactionContext; valid from a script to the end of its statement */
 
@@ -51,8 +59,10 @@ allow_creation(Oid role, bool allow)
 static void
 enable_triggers(void)
 {
-	if (paxos_ddl_texts("SELECT evtname::text FROM pg_event_trigger WHERE evtenabled IN ('O', 'R')",
-						0, NULL, NULL, NULL) == NIL)
+	without_triggers =
+		paxos_ddl_texts("SELECT evtname::text FROM pg_event_trigger WHERE evtenabled IN ('O', 'R')",
+						0, NULL, NULL, NULL) != NIL;
+	if (!without_triggers)
 		(void) set_config_option("session_replication_role", "origin", PGC_SUSET, PGC_S_SESSION,
 								 GUC_ACTION_SAVE, true, ERROR, false);
 }
@@ -88,6 +98,62 @@ paxos_script_run(Node *stmt, const char *sql, Oid role)
 	AtEOXact_GUC(false, nest_level); /* which also undoes a plain SET */
 	if (lacks_privilege)
 		allow_creation(role, false);
+}
+
+/* Could it change a row in PostgreSQL?  What only checks has done so in the trial. */
+static bool
+is_skipped_action(const Trigger *trigger, CmdType command)
+{
+	if (trigger->tgenabled != TRIGGER_FIRES_ON_ORIGIN ||
+		(command == CMD_INSERT && !TRIGGER_FOR_INSERT(trigger->tgtype)) ||
+		(command == CMD_UPDATE && !TRIGGER_FOR_UPDATE(trigger->tgtype)) ||
+		(command == CMD_DELETE && !TRIGGER_FOR_DELETE(trigger->tgtype)))
+		return false;
+	return !trigger->tgisinternal ||
+		   (RI_FKey_trigger_type(trigger->tgfoid) == RI_TRIGGER_PK &&
+			trigger->tgfoid != F_RI_FKEY_NOACTION_DEL &&
+			trigger->tgfoid != F_RI_FKEY_NOACTION_UPD &&
+			trigger->tgfoid != F_RI_FKEY_RESTRICT_DEL && trigger->tgfoid != F_RI_FKEY_RESTRICT_UPD);
+}
+
+/* CMD_UNKNOWN stands for any change. */
+static void
+refuse_skipped_actions(Oid relid, CmdType command)
+{
+	Relation rel = table_open(relid, AccessShareLock);
+
+	for (int i = 0; rel->trigdesc != NULL && i < rel->trigdesc->numtriggers; i++)
+	{
+		if (is_skipped_action(&rel->trigdesc->triggers[i], command))
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg(
+					 "the script of an extension cannot change \"%s\" while an event trigger is enabled",
+					 RelationGetRelationName(rel)),
+				 errdetail("Its triggers and foreign keys would not act."),
+				 errhint(
+					 "Disable the event triggers for this statement, with ALTER EVENT TRIGGER.")));
+	}
+	table_close(rel, AccessShareLock);
+}
+
+void
+paxos_script_start(PaxosExecutorCall *e)
+{
+	const PlannedStmt *stmt = e->query->plannedstmt;
+	const ModifyTable *modify = (const ModifyTable *) stmt->planTree;
+	ListCell *lc;
+
+	foreach (lc, running && without_triggers && paxos_binding_in_step ? stmt->resultRelations : NIL)
+	{
+		bool is_simple = IsA(modify, ModifyTable) && !stmt->hasModifyingCTE &&
+						 modify->onConflictAction != ONCONFLICT_UPDATE;
+
+		refuse_skipped_actions(rt_fetch(lfirst_int(lc), stmt->rtable)->relid,
+							   is_simple ? modify->operation : CMD_UNKNOWN);
+	}
+	paxos_executor_pass(e);
 }
 
 /* A learner's default has no user's schemas, so the rest of the script would miss the extensions that it requires. */

@@ -37,6 +37,7 @@
 #include "deadlocks/session.h"
 #include "drain/admission.h"
 #include "drain/clients.h"
+#include "extensions/script.h"
 #include "feed/owner_rows.h"
 #include "gate/index_function.h"
 #include "gate/inlining.h"
@@ -179,6 +180,7 @@ static PaxosExecutorHandler *const start_chain[] = {
 	paxos_own_access_start,
 	paxos_keyed_choose_plan, /* the rest sees the plan that is executed */
 	paxos_index_function_start,
+	paxos_script_start,
 	paxos_query_start,
 	paxos_read_start, /* waits for the log, so it follows those that reject a statement */
 	paxos_on_commit_start,

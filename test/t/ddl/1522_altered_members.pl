@@ -28,6 +28,14 @@ CREATE DOMAIN small AS int CONSTRAINT below CHECK (VALUE < 10);
 CREATE TYPE pair AS (a int, b int);
 SQL
 
+my %scripts = (
+	stamped => q{CREATE FUNCTION stamp() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.id = 2; RETURN NEW; END';
+		CREATE TRIGGER stamp BEFORE INSERT ON stamped FOR EACH ROW EXECUTE FUNCTION stamp(); INSERT INTO stamped VALUES (1)},
+	cascaded => 'ALTER TABLE cascaded ADD up int REFERENCES cascaded ON DELETE CASCADE;'
+	  . 'INSERT INTO cascaded VALUES (1, NULL), (2, NULL), (3, 1); DELETE FROM cascaded WHERE id = 1',
+	checked => 'ALTER TABLE checked ADD up int REFERENCES checked; INSERT INTO checked VALUES (1), (2); DELETE FROM checked WHERE id = 1');
+install_files($build, "$_.control" => "default_version = '1'\n", "$_--1.sql" => "CREATE TABLE $_ (id int PRIMARY KEY); $scripts{$_};") for keys %scripts;
+
 my $c = PaxosCluster->new(nodes => 3, builds => [ ($build) x 4 ]);
 my ($n1, $n2, $n3) = $c->nodes;
 $n1->sql('CREATE EXTENSION dict_int; ALTER TEXT SEARCH DICTIONARY intdict (MAXLEN = 3); CREATE TABLE old (id int)');
@@ -35,6 +43,13 @@ $n1->sql('SELECT paxos_replicate_database()');
 is($c->same_everywhere(q{SELECT ts_lexize('intdict', '123456789')}, 'the settings of a converted database'), '{123}', '... are kept');
 $n1->sql($_) for 'CREATE ROLE app LOGIN', 'CREATE EXTENSION kit',
   'CREATE EXTENSION unaccent', 'CREATE TABLE doc (id int PRIMARY KEY, body text)', q{INSERT INTO doc VALUES (1, 'the 123456789')};
+
+# ---- triggers in a script, beside the event trigger of kit ----
+
+$n1->fails("CREATE EXTENSION $_", '0A000', qr/would not act/, "a script does not skip its triggers: $_") for qw(stamped cascaded);
+$n1->sql('CREATE EXTENSION checked');
+$n1->sql('BEGIN; ALTER EVENT TRIGGER watch DISABLE; CREATE EXTENSION stamped; CREATE EXTENSION cascaded; ALTER EVENT TRIGGER watch ENABLE; COMMIT');
+is($n2->sql_after_barrier('SELECT s.id, a.id, b.id FROM stamped s, cascaded a, checked b'), '2|2|2', 'they act while it is disabled');
 
 # ---- settings ----
 
