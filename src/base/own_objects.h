@@ -11,6 +11,9 @@
  */
 #define PAXOS_SAFE_SEARCH_PATH "pg_catalog, pg_temp"
 
+/* In pg_db_role_setting, for all roles in all databases (replicated/session_preload.c). */
+#define PAXOS_SESSION_PRELOAD_ENTRY "session_preload_libraries=paxos_ext"
+
 /* Sets it, and turns JIT compilation off, until AtEOXact_GUC() is called with the nest level returned. */
 extern int paxos_secure_search_path(void);
 

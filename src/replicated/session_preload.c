@@ -40,6 +40,7 @@
 
 #include "base/clusters.h"
 #include "base/compat.h"
+#include "base/own_objects.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/version.h"

@@ -7,9 +7,6 @@
 
 #include "catalog/objectaccess.h"
 
-/* As pg_db_role_setting has it, for all roles in all databases. */
-#define PAXOS_SESSION_PRELOAD_ENTRY "session_preload_libraries=paxos_ext"
-
 extern void paxos_session_preload_install(void);
 
 /* For the learner, outside a transaction: adds the entry if it is missing. */

@@ -26,7 +26,7 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
-#include "replicated/session_preload.h"
+#include "base/own_objects.h"
 #include "roles/catalog_read.h"
 
 /* ---- keys ---- */

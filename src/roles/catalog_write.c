@@ -38,10 +38,10 @@
 #include "utils/rel.h"
 
 #include "base/compat.h"
+#include "base/own_objects.h"
 #include "base/stand_aside.h"
 #include "core/px_base.h"
 #include "replicated/closed.h"
-#include "replicated/session_preload.h"
 #include "roles/catalog_write.h"
 #include "roles/change.h"
 #include "roles/fence.h"
