@@ -48,7 +48,7 @@ $n1->sql("CREATE FUNCTION stamp() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RET
 my $trigger = "CREATE TRIGGER stamp BEFORE INSERT ON w FOR EACH ROW EXECUTE FUNCTION stamp()";
 my $not_one = "CREATE FUNCTION stamp() RETURNS int LANGUAGE sql AS 'SELECT 1'";
 $n3->sql($not_one);
-$n1->fails($trigger, '55000', qr/stamp\(\) of that node does not return type trigger/, 'a function of that name that is not for triggers');
+$n1->fails($trigger, '55000', qr/local function public.stamp\(\) blocks replication/, 'a function of that name that is not for triggers');
 $n3->sql("DROP FUNCTION stamp()");
 my $learner = $n3->worker_pid('learner');
 PaxosCluster::stand_still($learner);
@@ -56,7 +56,7 @@ $n1->sql($trigger);
 $n3->sql($not_one);
 my $log = $n3->log_size;
 kill 'CONT', $learner;
-PaxosCluster::poll('the learner says what is the matter', sub { $n3->log_since($log) =~ /stamp\(\) of this node does not return type trigger/ });
+PaxosCluster::poll('the learner says what is the matter', sub { $n3->log_since($log) =~ /Use DROP FUNCTION public.stamp\(\) first/ });
 $n3->sql("DROP FUNCTION stamp()");
 is($c->same_everywhere("SELECT count(*) FROM pg_trigger WHERE tgname = 'stamp'", 'one made meanwhile'), 1, 'holds that node up and decides nothing');
 
