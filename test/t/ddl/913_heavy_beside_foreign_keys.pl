@@ -34,12 +34,12 @@ sub partners_go_on
 	return;
 }
 
-partners_go_on('bigint', 'local locks');
+partners_go_on('bigint', 'some tables');
 $n1->sql('ALTER TABLE big DROP session');
 
 my $migration = $n1->session;
 $migration->query('BEGIN; ALTER TABLE big ALTER id TYPE bigint');
-is($n2->try('BEGIN; UPDATE child SET n = n + 1; COMMIT')->{sqlstate}, '40001', 'a new type of the key holds the referencing table');
+is(outcome($n2, q{SET lock_timeout = '100ms'; BEGIN; UPDATE child SET n = n + 1; COMMIT}), '55P03', 'a new type of the key holds the referencing table');
 is($migration->query('COMMIT'), '', 'and commits');
 nothing_left($c, 'a new type of the key');
 

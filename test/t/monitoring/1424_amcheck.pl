@@ -32,7 +32,7 @@ $n1->sql('CREATE SCHEMA "my tools"; CREATE EXTENSION amcheck SCHEMA "my tools"')
 $n1->fails('SELECT paxos_amcheck()', '42501', qr/permission denied/, 'it is for administrators', user => 'ann');
 $n1->fails(q{SELECT paxos_amcheck('own')}, '42809', qr/not a consensus table/, 'a local table');
 is($n1->sql('SELECT count(DISTINCT node_id), count(DISTINCT relation), bool_and(ok IS TRUE) FROM paxos_amcheck(heapallindexed => true)'),
-	'3|7|t', 'all tables are sound on all nodes that have them');
+	'3|8|t', 'all tables are sound on all nodes that have them');
 
 # Overwrites bytes of a relation's file.
 sub damage

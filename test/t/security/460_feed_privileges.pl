@@ -39,7 +39,7 @@ my $visible = qq({"id": 1, "name": "a\\"},", "town": "ulm"}\n{"id": 2, "name": "
 $n1->sql('ALTER TABLE person DROP card');
 is(feed('person', $since), $visible, 'when that column is dropped, it gets the other columns only');
 is(feed('person', $since, q{condition => '$.card == "secret"'}), '', 'a condition cannot test the dropped column');
-is(feed('person', $since, q{key => '{"card": "secret"}'}), '', 'nor can a key');
+$n2->fails(qq{SELECT paxos_changes('person', $since, key => '{"card": "secret"}')}, '42703', qr/does not exist/, 'nor can a key', user => 'clerk');
 $n1->sql('ALTER TABLE person RENAME name TO card');
 is(feed('person', $since), $visible, 'a readable column that takes its name changes nothing');
 $n1->sql('ALTER TABLE person RENAME card TO name');
