@@ -51,7 +51,7 @@ for my $case (
 $near->sql('DROP TABLE t; SET paxos.sequences = interleaved; CREATE TABLE t (id int PRIMARY KEY, n serial)');
 $c->await_equal;
 $far->held_back(sub {
-	$ddl->query('SET paxos.row_locks = local; INSERT INTO t VALUES (1, 500)');
+	$ddl->query('SET paxos.row_locks = local; INSERT INTO t VALUES (1, 500); RESET paxos.row_locks');
 	$ddl->ask('ALTER SEQUENCE t_n_seq CACHE 2');
 	$far->poll_sql('SET paxos.read_consistency = local; '
 		  . q{SELECT count(*) > 0 FROM pg_stat_activity a WHERE application_name = 'paxos_ext lock' AND (wait_event_type = 'Extension'}

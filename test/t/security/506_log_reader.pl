@@ -35,6 +35,7 @@ $n->sql(<<'END');
 CREATE ROLE watcher LOGIN;
 GRANT SELECT ON paxos.log TO watcher;
 GRANT EXECUTE ON FUNCTION paxos.log_entries TO watcher;
+SET paxos.sequences = interleaved;
 CREATE TABLE counted (id serial PRIMARY KEY) USING paxos;
 SELECT setval('counted_id_seq', 777776);
 END

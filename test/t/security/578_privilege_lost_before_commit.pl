@@ -10,12 +10,15 @@ my ($n1, $n2) = $c->nodes;
 $_->sql(join(';', map { "CREATE ROLE $_ LOGIN" } qw(owner team member guest)) . '; GRANT CREATE ON SCHEMA public TO owner') for $c->nodes;
 
 # A role executes DDL in a transaction on node 1, and commits after a superuser's statement on that node or the other.
+# With cluster-wide locks, a statement on the same table would wait instead.
+my $locks = 'local';
+
 sub overtaken
 {
 	my ($role, $ddl, $node, $meanwhile) = @_;
 	my $session = $n1->session(user => $role);
 	$n1->sql('SELECT paxos_barrier()');
-	is($session->query("BEGIN; $ddl"), '', $ddl);
+	is($session->query("SET paxos.row_locks = $locks; BEGIN; $ddl"), '', $ddl);
 	$node->sql($meanwhile);
 	$n1->sql('SELECT paxos_barrier()');
 	return $session->end;
@@ -44,6 +47,7 @@ like(
 $n1->sql('DROP TABLE audit');
 $n2->sql('REVOKE team FROM member');
 
+$locks = 'cluster';
 $n1->sql($_) for 'SELECT paxos_replicate_database()', 'CREATE SCHEMA s; GRANT ALL ON SCHEMA s TO team; GRANT team TO owner';
 $n1->sql('CREATE TABLE s.t (a int)', user => 'owner');
 for my $node ($n1, $n2)

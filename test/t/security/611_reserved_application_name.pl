@@ -14,8 +14,8 @@ for my $name ('paxos x', 'paxos_ext x')
 {
 	my %alice = (user => 'alice', name => $name);
 	like($witness->try('SELECT banned()', %alice)->{err}, qr/is closed on this server/, "\"$name\" does not read the empty tables of a witness");
-	is($n->sql('SHOW paxos.read_consistency', %alice), 'linearizable', 'it gets the defaults of the database');
-	is($n->sql('SHOW paxos.read_consistency', user => 'node', name => $name), 'local', 'a member of paxos_peer does not');
+	is($n->sql('SHOW paxos.ddl', %alice), 'database', 'it gets the defaults of the database');
+	is($n->sql('SHOW paxos.ddl', user => 'node', name => $name), 'tables', 'a member of paxos_peer does not');
 }
 
 done_testing();

@@ -8,7 +8,8 @@ my $c = PaxosCluster->new(nodes => 3, form => 0);
 my ($n1, $n2, $n3) = $c->nodes;
 my @routines = qw(create_cluster add_member demote_member promote_member alter_member transfer_leadership remove_member rejoin
   leave_cluster verify fail_command resync truncate_log trust_node recover_from_majority_loss);
-$_->sql('CREATE ROLE admin LOGIN; GRANT EXECUTE ON ROUTINE ' . join(', ', map { "paxos_$_" } @routines) . ' TO admin') for $c->nodes;
+my $signatures = $n1->sql(q{SELECT string_agg(oid::regprocedure::text, ', ') FROM pg_proc WHERE proname ~ '^paxos_(} . join('|', @routines) . q{)$'});
+$_->sql("CREATE ROLE admin LOGIN; GRANT EXECUTE ON ROUTINE $signatures TO admin") for $c->nodes;
 
 sub calls
 {

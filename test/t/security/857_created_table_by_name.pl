@@ -39,7 +39,7 @@ for my $ddl ('CREATE TABLE data.copy USING paxos AS SELECT 1 AS v', 'EXPLAIN ANA
 	$n->sql(q{BEGIN; UPDATE pg_namespace SET nspname = 'former' WHERE nspname = 'data'; UPDATE pg_namespace SET nspname = 'data' WHERE nspname = 'other'; COMMIT});
 	like($admin->answer, qr/ERROR:  40001: .*renamed concurrently/, $ddl);
 	$admin->query('ROLLBACK');
-	$n->sql('ALTER SCHEMA data RENAME TO other; ALTER SCHEMA former RENAME TO data');
+	$n->sql(q{UPDATE pg_namespace SET nspname = 'other' WHERE nspname = 'data'; ALTER SCHEMA former RENAME TO data});
 }
 
 is($admin->query('BEGIN; CREATE TABLE data.copy USING paxos AS SELECT 1 AS v; COMMIT; TABLE data.copy'), 1, 'if the schema keeps its name');

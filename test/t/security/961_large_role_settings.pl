@@ -18,7 +18,7 @@ sub set_path
 }
 
 my $LENGTHS = q{SELECT string_agg(format('%s %s', setrole::regrole, length(s) - length('search_path=')), ', ' ORDER BY setrole::regrole::text, setdatabase)
-	FROM pg_db_role_setting, unnest(setconfig) s};
+	FROM pg_db_role_setting, unnest(setconfig) s WHERE s LIKE 'search_path=%'};
 
 set_path('app', '', 900_000);
 set_path('app', 'IN DATABASE postgres', 800_000);
