@@ -72,6 +72,7 @@
 #include "replicated/pins.h"
 #include "replicated/server.h"
 #include "replicated/session_preload.h"
+#include "roles/former.h"
 #include "roles/replicated.h"
 #include "sequences/ordered_catalog.h"
 #include "sequences/owned_apply.h"
@@ -299,6 +300,7 @@ clear_tables(Purpose purpose)
 	{
 		drop_replicated(purpose);
 		paxos_large_objects_drop();
+		paxos_former_roles_mark();
 	}
 	paxos_own_table_clear(PAXOS_LARGE_OBJECT_TABLE);
 	foreach (lc, paxos_replicated_extensions())

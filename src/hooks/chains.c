@@ -75,6 +75,7 @@
 #include "reads/read_only_report.h"
 #include "replicated/closed.h"
 #include "replicated/session_preload.h"
+#include "roles/former.h"
 #include "roles/other_database.h"
 #include "row_locks/access_method.h"
 #include "schedulers/cron_runs.h"
@@ -361,6 +362,7 @@ static PaxosAccessHandler *const change_chain[] = {
 	paxos_journal_drop_access,
 	paxos_mark_access,
 	paxos_session_preload_access,
+	paxos_former_roles_access,
 	paxos_cascade_access,
 
 	paxos_effect_access,

@@ -49,6 +49,7 @@
 #include "roles/catalog_write.h"
 #include "roles/change.h"
 #include "roles/deparse.h"
+#include "roles/former.h"
 #include "roles/replicated.h"
 #include "session/yield.h"
 
@@ -588,6 +589,41 @@ name_of_id(const List *changes, int64 id)
 	return NULL;
 }
 
+/*
+ * The roles that were replicated when this server left count as replicated again.  If one has been renamed, paxosctl has made a copy
+ * under the new name, which must not survive beside it.  If the copy is in use already, the old role goes instead.
+ */
+static void
+recall_former_roles(const List *changes)
+{
+	List *recalled = NIL;
+	ListCell *lc;
+
+	foreach (lc, paxos_former_roles_take())
+	{
+		PaxosReplicatedRole *old = lfirst(lc);
+
+		if (paxos_replicated_role(NameStr(old->name), NULL) != NULL)
+			continue;
+		paxos_replicated_role_put(NameStr(old->name), old->id, false);
+		recalled = lappend(recalled, old);
+	}
+	foreach (lc, recalled)
+	{
+		const PaxosReplicatedRole *old = lfirst(lc);
+		const char *name = name_of_id(changes, old->id);
+		Oid copy = name != NULL ? paxos_role_holding_name(name) : InvalidOid;
+
+		if (!OidIsValid(copy) || paxos_role_is_reserved(copy) ||
+			paxos_replicated_role(name, NULL) != NULL)
+			continue;
+		if (is_unused(copy))
+			paxos_role_drop(copy);
+		else
+			paxos_replicated_role_put(NameStr(old->name), 0, false);
+	}
+}
+
 List *
 paxos_roles_restore(const char *description, bool joining)
 {
@@ -611,6 +647,9 @@ paxos_roles_restore(const char *description, bool joining)
 			 errdetail(
 				 "Roles ceased to be replicated while the node was behind, so it can have missed changes."),
 			 errhint("Compare them with those of another node.")));
+
+	if (description != NULL)
+		recall_former_roles(changes);
 
 	/* All roles are found before any is renamed, because two can have swapped their names. */
 	foreach (lc, description != NULL ? paxos_replicated_roles(NULL) : NIL)

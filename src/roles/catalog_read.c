@@ -261,8 +261,9 @@ paxos_replicated_settings(Oid database, Oid role, Snapshot snapshot)
 
 	foreach (lc, entries)
 	{
-		if (!OidIsValid(database) && !OidIsValid(role) &&
-			strcmp(lfirst(lc), PAXOS_SESSION_PRELOAD_ENTRY) == 0)
+		if (paxos_setting_value(lfirst(lc), PAXOS_FORMER_ID_SETTING) != NULL ||
+			(!OidIsValid(database) && !OidIsValid(role) &&
+			 strcmp(lfirst(lc), PAXOS_SESSION_PRELOAD_ENTRY) == 0))
 			entries = foreach_delete_current (entries, lc);
 	}
 	return entries;

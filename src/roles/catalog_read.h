@@ -61,7 +61,10 @@ extern Datum paxos_role_attribute_datum(const PaxosRoleAttribute *attribute, con
 /* The entries "name=value" of a row of pg_db_role_setting, which may be NULL. */
 extern List *paxos_settings_of_row(HeapTuple row);
 
-/* Those for a database and a role, without this server's own (replicated/session_preload.c). */
+/* The mark of roles/former.c. */
+#define PAXOS_FORMER_ID_SETTING "paxos_ext.former_id"
+
+/* Those for a database and a role, without this server's own (replicated/session_preload.c, roles/former.c). */
 extern List *paxos_replicated_settings(Oid database, Oid role, Snapshot snapshot);
 
 /* The value if the entry is of this setting; otherwise NULL. */

@@ -48,8 +48,8 @@
 #include "session/yield.h"
 #include "tables/table.h"
 
-#define TABLE "replicated_role"
-#define INDEX "replicated_role_pkey"
+#define TABLE PAXOS_ROLE_TABLE
+#define INDEX PAXOS_ROLE_TABLE "_pkey"
 
 enum
 {
@@ -59,16 +59,17 @@ enum
 	COLUMNS
 };
 
-/* Over the row of this name, or over all if it is NULL. */
+/* Over the row of this name, or over all if it is NULL.  DROP EXTENSION takes the index first. */
 static SysScanDesc
 begin_scan(Relation rel, const char *name, Snapshot snapshot)
 {
+	Oid index = paxos_internal_relid(INDEX);
 	ScanKeyData key;
 
 	if (name != NULL)
 		ScanKeyInit(&key, COLUMN_NAME + 1, BTEqualStrategyNumber, F_NAMEEQ,
 					DirectFunctionCall1(namein, CStringGetDatum(name)));
-	return systable_beginscan(rel, paxos_internal_relid(INDEX), true, snapshot, name != NULL, &key);
+	return systable_beginscan(rel, index, OidIsValid(index), snapshot, name != NULL, &key);
 }
 
 static List *

@@ -9,6 +9,9 @@
 
 #include "command/command.h"
 
+/* The table in schema paxos. */
+#define PAXOS_ROLE_TABLE "replicated_role"
+
 typedef struct PaxosReplicatedRole
 {
 	NameData name;

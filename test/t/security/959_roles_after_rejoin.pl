@@ -1,4 +1,4 @@
-# A node that rejoins loses the roles that were dropped or renamed while it was away (src/admin/leave.c).
+# A node that rejoins loses the roles that were dropped or renamed while it was away (src/admin/leave.c, src/roles/former.c).
 use strict;
 use warnings;
 use PaxosCluster;
@@ -26,4 +26,38 @@ is($n3->sql_after_barrier($roles), $n1->sql($roles), 'it has the roles of the cl
 is($n3->sql(q{SELECT count(*) FROM pg_roles WHERE rolname = 'only_here'}), 1, 'and its local role');
 is($n3->sql(q{SELECT nspowner::regrole FROM pg_namespace WHERE nspname = 'own'}), 'promoted', 'a role keeps its local objects');
 $c->same_everywhere('SELECT * FROM paxos.replicated_role ORDER BY 1', 'the list of replicated roles');
+
+# ---- as for a major upgrade, which drops the extension ----
+
+my $settings = q{SELECT count(*) FROM pg_roles WHERE rolconfig::text ~ 'former_id'};
+for my $leave ('SELECT paxos_leave_cluster();', '')
+{
+	my $how = $leave ? 'after leaving' : 'after DROP EXTENSION alone';
+	$n1->sql('CREATE ROLE gone LOGIN SUPERUSER; CREATE ROLE before1 LOGIN; CREATE ROLE before2 LOGIN; CREATE ROLE before3 LOGIN');
+	$c->await_equal;
+	$n3->sql('SET paxos.ddl = tables; CREATE SCHEMA kept AUTHORIZATION before1');
+	$n1->sql(q{SELECT paxos_remove_member('node3')});
+	$n3->poll_sql(q{SELECT state = 'removed' FROM paxos.status});
+	$n3->sql("$leave DROP EXTENSION paxos_ext CASCADE");
+	$n1->sql(join ';', 'DROP ROLE gone', map { "ALTER ROLE before$_ RENAME TO after$_" } 1 .. 3);
+
+	# "paxosctl join" copies the roles that are missing.
+	$n3->sql('SET paxos.ddl = tables; CREATE ROLE after1 LOGIN; CREATE ROLE after2 LOGIN; GRANT CREATE ON DATABASE postgres TO after2');
+	$n3->sql('CREATE EXTENSION paxos_ext');
+	$n1->sql(q{SELECT paxos_add_member('} . $n3->member_conninfo . q{', 'node3')});
+	$n3->poll_sql(q{SELECT state = 'member' AND voter FROM paxos.status});
+	is($n3->sql_after_barrier($roles), $n1->sql($roles), "$how, it has the roles of the cluster");
+	is($n3->sql(q{SELECT nspowner::regrole, to_regrole('only_here') FROM pg_namespace WHERE nspname = 'kept'}),
+		'after1|only_here', '... a renamed one has its local objects, and the local role stays');
+	is($n3->sql($settings), 0, '... and no role is marked any more');
+	$n3->sql('SET paxos.ddl = tables; DROP SCHEMA kept');
+	$n1->sql('DROP ROLE after1, after2, after3');
+}
+
+my $other = PaxosCluster->new(nodes => 1)->await_leader;
+$other->sql('SELECT paxos_replicate_database()');
+$n3->sql('SELECT paxos_leave_cluster(force => true)');
+$other->sql(q{SELECT paxos_add_member('} . $n3->member_conninfo . q{')});
+$n3->poll_sql(q{SELECT state = 'member' AND voter FROM paxos.status});
+is($n3->sql_after_barrier(q{SELECT to_regrole('new_name')}), 'new_name', 'another cluster drops no role');
 done_testing;
