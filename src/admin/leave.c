@@ -78,9 +78,11 @@
 #include "sequences/owned_apply.h"
 #include "server/whole.h"
 #include "session/wait.h"
+#include "session/yield.h"
 #include "snapshot/objects.h"
 #include "tables/acl.h"
 #include "tables/object.h"
+#include "tables/owned_sequences.h"
 #include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_leave_cluster);
@@ -113,9 +115,9 @@ run(const char *sql, int expected)
 		elog(ERROR, "could not clear the tables of this node: %s", SPI_result_code_string(rc));
 }
 
-/* Locks the consensus tables of users, and returns their OIDs.  A name could lead elsewhere after a wait. */
+/* The OIDs of the consensus tables of users.  A name could lead elsewhere after a wait. */
 static List *
-lock_tables(void)
+user_tables(void)
 {
 	List *tables = NIL;
 	ListCell *lc;
@@ -123,13 +125,51 @@ lock_tables(void)
 	foreach (lc, paxos_ddl_texts("SELECT relid::oid::text FROM paxos.tables"
 								 " WHERE table_id > " OWN_TABLES " ORDER BY table_id",
 								 0, NULL, NULL, NULL))
-	{
-		Oid relid = atooid(lfirst(lc));
-
-		LockRelationOid(relid, AccessExclusiveLock);
-		tables = lappend_oid(tables, relid);
-	}
+		tables = lappend_oid(tables, atooid(lfirst(lc)));
 	return tables;
+}
+
+static List *
+lock_tables(void)
+{
+	List *tables = user_tables();
+	ListCell *lc;
+
+	foreach (lc, tables)
+		LockRelationOid(lfirst_oid(lc), AccessExclusiveLock);
+	return tables;
+}
+
+/*
+ * Locks what is about to be dropped, as the learner would.  A transaction that has used any of it can never commit, and its
+ * client may never come back.  One that has changed roles or settings holds a lock on the table of roles.
+ */
+static void
+end_transactions_in_the_way(void)
+{
+	static const char *const own[] = {PAXOS_ROLE_TABLE, "set_part", "recorded", "change",
+									  "log_entry"};
+	List *relations = list_concat(user_tables(), paxos_ordered_relids());
+	ListCell *lc;
+
+	foreach (lc, user_tables())
+		relations = list_concat(relations, paxos_sequence_parts(lfirst_oid(lc)));
+	for (int i = 0; i < lengthof(own); i++)
+		relations = lappend_oid(relations, paxos_internal_relid(own[i]));
+	foreach (lc, relations)
+		(void) paxos_lock_for_apply(lfirst_oid(lc), AccessExclusiveLock);
+	foreach (lc, paxos_object_ids())
+	{
+		ObjectAddress object;
+		int64 altered;
+
+		if (!paxos_object_of_id(*(int64 *) lfirst(lc), &object, &altered))
+			continue;
+		if (object.classId == RelationRelationId)
+			(void) paxos_lock_for_apply(object.objectId, AccessExclusiveLock);
+		else if (object.objectId >= FirstNormalObjectId)
+			paxos_lock_object_for_apply(object.classId, object.objectId, AccessExclusiveLock);
+	}
 }
 
 /* Even without SECURITY DEFINER, a function can be an aggregate over others, or be in an untrusted language. */
@@ -289,7 +329,10 @@ clear_tables(Purpose purpose)
 	if (purpose == DETACH)
 		paxos_set_closed(false);
 	else
+	{
+		end_transactions_in_the_way();
 		paxos_close_if_replicated();
+	}
 	if (!PaxosIsFurther(paxos_cluster))
 		paxos_session_preload_remove();
 	paxos_becoming_give_up_all();

@@ -4,7 +4,7 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 1);
+my $c = PaxosCluster->new(nodes => 1, conf => "paxos.yield_timeout = 60s\n");
 my $n = $c->await_leader;
 $n->sql('CREATE ROLE tenant LOGIN; GRANT CREATE ON DATABASE postgres TO tenant');
 $n->sql('CREATE SCHEMA a; CREATE SCHEMA b', user => 'tenant');
