@@ -106,14 +106,23 @@ own_locks(void)
 	return locks;
 }
 
+/* A transaction ID alone proves nothing, because a coordinator can ask for one.  Any write or row lock uses up a command ID. */
+static bool
+has_written(void)
+{
+	CommandCounterIncrement();
+	return TransactionIdIsValid(GetTopTransactionIdIfAny()) &&
+		   GetCurrentCommandId(false) != FirstCommandId;
+}
+
 /* In a replicated database, a branch that has done nothing must also be found on the other nodes. */
 static bool
 is_for_cluster(const Locks *locks)
 {
 	if (locks->tables != NIL || paxos_capture_current() != NULL)
 		return true;
-	return paxos_database_replicated() && !TransactionIdIsValid(GetTopTransactionIdIfAny()) &&
-		   !OidIsValid(locks->local_table) && !locks->internal && !locks->advisory;
+	return paxos_database_replicated() && !has_written() && !OidIsValid(locks->local_table) &&
+		   !locks->internal && !(locks->advisory && paxos_advisory_locks == PAXOS_ADVISORY_LOCAL);
 }
 
 /* They are changed by functions, which no statement hook sees. */

@@ -82,5 +82,12 @@ $n1->sql(prepared('object', "SELECT lo_put(5000, 0, 'new'), lo_from_bytea(5001, 
 rows_are("SELECT encode(lo_get(5000), 'escape')", 'old', 'a prepared change of a large object is not visible');
 $n2->sql("COMMIT PREPARED 'object'; COMMIT PREPARED 'empty'");
 rows_are("SELECT encode(lo_get(5000) || lo_get(5001), 'escape')", 'newmore', 'until it is committed');
+for my $sql ('SELECT pg_current_xact_id()', 'SAVEPOINT s; SELECT txid_current(), pg_advisory_lock(7)')
+{
+	$n1->sql(prepared('branch', $sql));
+	is($n2->try("COMMIT PREPARED 'branch'")->{err}, '', "another node finishes a branch of $sql") or $n1->sql("ROLLBACK PREPARED 'branch'");
+}
+$n1->sql('SET paxos.ddl = tables;' . prepared('catalog', 'CREATE SCHEMA only_here') . "COMMIT PREPARED 'catalog'");
+is($n1->sql(q{SELECT to_regnamespace('only_here')}), 'only_here', 'one that has changed only a local catalog loses nothing');
 rows_are('SELECT count(*) FROM paxos.prepared', 0, 'nothing is left');
 done_testing();
