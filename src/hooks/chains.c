@@ -66,6 +66,7 @@
 #include "large_objects/watch.h"
 #include "leases/cascade.h"
 #include "logical/holder.h"
+#include "logical/slot_names.h"
 #include "logical/subscribed.h"
 #include "logical/subscription_apply.h"
 #include "logical/unpublished.h"
@@ -110,6 +111,7 @@ static struct
 	emit_log_hook_type emit_log;
 	PaxosDecodeRecord *decode_heap;
 	PaxosDecodeRecord *decode_heap2;
+	PaxosDecodeRecord *decode_standby;
 	shmem_request_hook_type shmem_request;
 	shmem_startup_hook_type shmem_startup;
 } previous;
@@ -432,6 +434,14 @@ decode_heap2(struct LogicalDecodingContext *decoding, struct XLogRecordBuffer *r
 	previous.decode_heap2(decoding, record);
 }
 
+/* A new slot needs a record of this one. */
+static void
+decode_standby(struct LogicalDecodingContext *decoding, struct XLogRecordBuffer *record)
+{
+	paxos_slot_name_claim();
+	previous.decode_standby(decoding, record);
+}
+
 /* ---- the process ---- */
 
 static void
@@ -504,6 +514,7 @@ paxos_chains_install(void (*request)(void), void (*startup)(void))
 	SET_HOOK(emit_log_hook, emit_log, NULL);
 	SET_HOOK(RmgrTable[RM_HEAP_ID].rm_decode, decode_heap, NULL);
 	SET_HOOK(RmgrTable[RM_HEAP2_ID].rm_decode, decode_heap2, NULL);
+	SET_HOOK(RmgrTable[RM_STANDBY_ID].rm_decode, decode_standby, NULL);
 	SET_HOOK(shmem_request_hook, shmem_request, NULL);
 	SET_HOOK(shmem_startup_hook, shmem_startup, NULL);
 }

@@ -9,6 +9,8 @@
  * Only one worker writes an entry, so it needs no key for certification.  The number of a node can be used again after a
  * recovery, and a system identifier by copies of one image, so an entry has both.
  *
+ * An entry without a subscription stands for a logical slot, and has a hash of its name in place of a table (logical/slot_names.c).
+ *
  * No state.
  */
 #include "postgres.h"
@@ -19,12 +21,14 @@
 #include "access/xact.h"
 #include "access/xlog.h"
 #include "catalog/indexing.h"
+#include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/pg_lsn.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "base/own_scan.h"
 #include "base/shmem.h"
 #include "logical/progress.h"
 #include "replicated/own_table.h"
@@ -85,11 +89,33 @@ paxos_logical_progress_of_node(void)
 		*entry = (PaxosLogicalProgress){DatumGetObjectId(values[SUBSCRIPTION]),
 										DatumGetInt64(values[TABLE_ID]),
 										DatumGetObjectId(values[RELID]), DatumGetLSN(values[LSN])};
-		entries = lappend(entries, entry);
+		if (OidIsValid(entry->subscription))
+			entries = lappend(entries, entry);
 	}
 	systable_endscan(scan);
 	table_close(rel, NoLock);
 	return entries;
+}
+
+List *
+paxos_logical_slots_of(px_node node, bool of_this_server)
+{
+	Datum key[] = {Int32GetDatum(node), Int64GetDatum((int64) GetSystemIdentifier())};
+	Relation rel = paxos_open_internal(PAXOS_PROGRESS_TABLE, AccessShareLock);
+	SysScanDesc scan = begin_scan(rel, paxos_internal_relid(PAXOS_PROGRESS_TABLE "_pkey"), key,
+								  of_this_server ? 2 : 1);
+	List *names = NIL;
+	HeapTuple tuple;
+
+	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	{
+		if (!OidIsValid(DatumGetObjectId(paxos_own_value(rel, tuple, SUBSCRIPTION + 1))))
+			names = lappend(names,
+							makeString(TextDatumGetCString(paxos_own_value(rel, tuple, NAME + 1))));
+	}
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+	return names;
 }
 
 PaxosSetRow

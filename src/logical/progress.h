@@ -25,6 +25,9 @@ typedef struct PaxosLogicalProgress
 /* The entries of this node, as it has applied the log. */
 extern List *paxos_logical_progress_of_node(void);
 
+/* The names of the slots that a node has recorded, as String *.  An earlier node can have had its number. */
+extern List *paxos_logical_slots_of(px_node node, bool of_this_server);
+
 /* The row of a write set that stores or deletes an entry of this node. */
 extern PaxosSetRow paxos_logical_progress_row(const PaxosLogicalProgress *progress,
 											  const char *subscription_name);

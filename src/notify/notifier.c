@@ -51,6 +51,7 @@
 #include "base/worker.h"
 #include "config/watch.h"
 #include "leases/renew_ahead.h"
+#include "logical/slot_names.h"
 #include "notify/notifier.h"
 #include "session/unblock.h"
 #include "tables/table.h"
@@ -351,6 +352,7 @@ paxos_notifier_main(Datum arg)
 		paxos_worker_heed();
 		paxos_renew_ahead();
 		paxos_config_watch();
+		paxos_slot_names_watch();
 		if (woken || blocked || (in_trouble && paxos_now_us() >= retry_at))
 		{
 			bool was_in_trouble = in_trouble;

@@ -29,7 +29,7 @@ use PaxosWire;
 sub new
 {
 	my ($class, $plain, @nodes) = @_;
-	$_->sql(q{SELECT FROM pg_create_logical_replication_slot('compared', 'test_decoding')}) for $plain, @nodes;
+	$_->sql(q{SELECT FROM pg_create_logical_replication_slot('compared' || current_setting('port'), 'test_decoding')}) for $plain, @nodes;
 	return bless { plain => $plain, nodes => \@nodes, statements => [] }, $class;
 }
 
@@ -48,8 +48,8 @@ sub transactions_of
 	my ($node) = @_;
 	my $lines = $node->sql(<<~'SQL');
 		CHECKPOINT;
-		SELECT lsn - '0/0', replace(data, E'\n', ' ') FROM pg_logical_slot_get_changes('compared', NULL, NULL, 'include-xids', '0');
-		SELECT FROM pg_drop_replication_slot('compared')
+		SELECT lsn - '0/0', replace(data, E'\n', ' ') FROM pg_logical_slot_get_changes('compared' || current_setting('port'), NULL, NULL, 'include-xids', '0');
+		SELECT FROM pg_drop_replication_slot('compared' || current_setting('port'))
 		SQL
 	my @transactions;
 	for (split /\n/, $lines)

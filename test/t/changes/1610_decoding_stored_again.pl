@@ -22,12 +22,12 @@ my $LONG = q{(SELECT string_agg(md5(i::text), '') FROM generate_series(1, 300) i
 sub changes
 {
 	my ($node) = @_;
-	return $node->sql(q{CHECKPOINT; SELECT data FROM pg_logical_slot_get_changes('feed', NULL, NULL) WHERE data ~ '^table'});
+	return $node->sql(q{CHECKPOINT; SELECT data FROM pg_logical_slot_get_changes('feed' || current_setting('port'), NULL, NULL) WHERE data ~ '^table'});
 }
 
 # The other node loads the tables in a schema that no consumer has.
 $n1->sql("CREATE EXTENSION kit; CREATE TABLE old (id int PRIMARY KEY, note text); INSERT INTO old VALUES (1, $LONG)");
-$_->sql(q{SELECT FROM pg_create_logical_replication_slot('feed', 'test_decoding')}) for $n1, $n2;
+$_->sql(q{SELECT FROM pg_create_logical_replication_slot('feed' || current_setting('port'), 'test_decoding')}) for $n1, $n2;
 $n1->sql('SELECT paxos_replicate_database()');
 $n1->sql('INSERT INTO old VALUES (2)');
 $c->await_equal;
@@ -37,7 +37,7 @@ is(changes($n2), "table public.unit: INSERT: id[integer]:1 name[text]:'metre'\n$
 is($n2->sql('SELECT count(*) FROM pg_class WHERE relrewrite <> 0'), 0, 'no table stays hidden');
 $n1->sql('DROP EXTENSION kit; DROP TABLE old');
 $c->await_equal;
-$_->sql(q{SELECT FROM pg_drop_replication_slot('feed')}) for $n1, $n2;
+$_->sql(q{SELECT FROM pg_drop_replication_slot('feed' || current_setting('port'))}) for $n1, $n2;
 
 # PostgreSQL's decoder fails an assertion on cmin if a catalog row takes the place of one that its transaction has rolled back,
 # after a savepoint as after a trial.  A slot that is never read keeps those places from being freed.
@@ -113,7 +113,7 @@ decodes_alike('extensions', 'CREATE EXTENSION kit', q{INSERT INTO unit VALUES (2
 is($c->same_everywhere('SELECT (SELECT count(*) FROM unit), count(*), sum(length(long)) FROM total JOIN summary USING (n)', 'the rows'), '3|5|28800', '... are all there');
 
 # The other node has not had the table before.
-$_->sql(q{SELECT FROM pg_create_logical_replication_slot('feed', 'test_decoding')}) for $n1, $n2;
+$_->sql(q{SELECT FROM pg_create_logical_replication_slot('feed' || current_setting('port'), 'test_decoding')}) for $n1, $n2;
 $n1->sql('CREATE TABLE seat (id int PRIMARY KEY) USING heap; INSERT INTO seat VALUES (1); ALTER TABLE seat SET ACCESS METHOD paxos');
 $c->await_equal;
 is(changes($_), 'table public.seat: INSERT: id[integer]:1', "node $_->{number} decodes the row of a converted table once") for $n1, $n2;

@@ -19,10 +19,10 @@ for my $n (@nodes)
 {
 	$n->sql("CREATE PUBLICATION changes FOR TABLE a, log");
 	$n->sql("CREATE DATABASE mirror");
-	$n->sql("SELECT pg_create_logical_replication_slot('mirror', 'pgoutput')");
+	$n->sql("SELECT pg_create_logical_replication_slot('mirror$n->{number}', 'pgoutput')");
 	$n->sql("CREATE TABLE a $definition; CREATE TABLE log (at int, what text)", database => 'mirror');
 	$n->sql("INSERT INTO a SELECT i, 0, 'old' FROM generate_series(1, 20) i", database => 'mirror');
-	$n->sql("CREATE SUBSCRIPTION mirror CONNECTION '" . $n->conninfo . "' PUBLICATION changes WITH (create_slot = false, copy_data = false)", database => 'mirror');
+	$n->sql("CREATE SUBSCRIPTION mirror CONNECTION '" . $n->conninfo . "' PUBLICATION changes WITH (create_slot = false, slot_name = mirror$n->{number}, copy_data = false)", database => 'mirror');
 }
 
 sub mirrors
@@ -34,7 +34,7 @@ sub mirrors
 		for my $n (@nodes)
 		{
 			my $end = $n->sql("SELECT pg_current_wal_insert_lsn()");
-			$n->poll_sql("SELECT confirmed_flush_lsn >= '$end' FROM pg_replication_slots WHERE slot_name = 'mirror'");
+			$n->poll_sql("SELECT confirmed_flush_lsn >= '$end' FROM pg_replication_slots WHERE slot_name = 'mirror$n->{number}'");
 			is($n->sql($query, database => 'mirror'), $here, "$name: what node $n->{number} decodes");
 		}
 	}

@@ -1,0 +1,14 @@
+/*
+ * slot_names.h
+ *	  The names of the logical slots of all members (logical/slot_names.c).
+ */
+#ifndef PAXOS_LOGICAL_SLOT_NAMES_H
+#define PAXOS_LOGICAL_SLOT_NAMES_H
+
+/* During decoding, with or without a transaction.  If the slot is being created, its name is recorded, or 55000 is raised. */
+extern void paxos_slot_name_claim(void);
+
+/* The notifier calls this often, outside a transaction. */
+extern void paxos_slot_names_watch(void);
+
+#endif /* PAXOS_LOGICAL_SLOT_NAMES_H */
