@@ -42,6 +42,7 @@
 #include "net/connection.h"
 #include "replicated/closed.h"
 #include "replicated/database.h"
+#include "roles/bootstrap.h"
 #include "server/whole.h"
 #include "tables/table.h"
 
@@ -153,6 +154,7 @@ introduce(const PaxosMemberList *members, const PaxosMember *newcomer)
 	for (int i = 0; i < n - 1; i++)
 		paxos_form_must_agree(&nodes[i], fresh);
 	paxos_form_must_read(nodes, n - 1, fresh);
+	paxos_bootstrap_check_newcomer(fresh->conn);
 	for (int i = 0; i < n; i++)
 	{
 		paxos_form_probe_node(&nodes[i]);

@@ -10,7 +10,7 @@
  *	- Otherwise the local role is renamed.  Its members, its sessions and its SECURITY DEFINER functions would gain
  *	  what the new role has, and the creator of the new role would gain its objects.
  *	- An ordinary role cannot have a superuser renamed.  This is the exception: the learner waits for an administrator.
- *	- Reserved roles (roles/deparse.c) are left alone.  So is a superuser, unless a superuser changes it.
+ *	- Reserved roles (roles/deparse.c) are left alone, except as in roles/bootstrap.c.  So is a superuser, unless a superuser changes it.
  *	- A change of a missing role is skipped.
  *	- A role that local objects depend on is disabled instead of dropped.
  *
@@ -46,6 +46,7 @@
 #include "base/stand_aside.h"
 #include "replicated/database.h"
 #include "roles/apply.h"
+#include "roles/bootstrap.h"
 #include "roles/catalog_write.h"
 #include "roles/change.h"
 #include "roles/deparse.h"
@@ -326,13 +327,30 @@ drop(const Applying *a, const PaxosRoleChange *c)
 	paxos_replicated_role_remove(c->role);
 }
 
+static bool
+is_of_bootstrap_superuser(const PaxosRoleChange *c)
+{
+	if (c->role == NULL || strcmp(c->role, PAXOS_BOOTSTRAP_ROLE) != 0)
+		return false;
+	return c->kind == PAXOS_ROLE_ATTRIBUTE ? paxos_bootstrap_can_share(c->name)
+										   : c->kind == PAXOS_ROLE_RESET;
+}
+
+/* The first change of its settings begins with a RESET. */
+static void
+share_bootstrap_part(const PaxosRoleChange *c)
+{
+	lock_part(BOOTSTRAP_SUPERUSERID, PAXOS_LOCK_OF_ATTRIBUTES);
+	paxos_bootstrap_share(c->kind == PAXOS_ROLE_ATTRIBUTE ? c->name : NULL);
+}
+
 static void
 set_attribute(const Applying *a, const PaxosRoleChange *c)
 {
 	Oid role = find_target(
 		a, c->role, strcmp(c->name, "password") == 0 ? AccessShareLock : ShareUpdateExclusiveLock);
 
-	if (!OidIsValid(role) || PaxosRoleIsBuiltIn(role))
+	if (!OidIsValid(role) || (PaxosRoleIsBuiltIn(role) && !is_of_bootstrap_superuser(c)))
 		return;
 	lock_part(role, PAXOS_LOCK_OF_ATTRIBUTES);
 	if (strcmp(c->name, "superuser") == 0 &&
@@ -402,7 +420,7 @@ set_setting(const Applying *a, const PaxosRoleChange *c)
 		paxos_role_set_setting(InvalidOid, role, c->name, c->value);
 	if (c->kind != PAXOS_ROLE_SETTING)
 		paxos_role_set_setting(MyDatabaseId, role, c->name, c->value);
-	if (c->kind == PAXOS_ROLE_RESET && OidIsValid(role))
+	if (c->kind == PAXOS_ROLE_RESET && !PaxosRoleIsBuiltIn(role))
 	{
 		lock_part(role, PAXOS_LOCK_OF_MEMBERSHIPS);
 		revoke_shared(role, InvalidOid);
@@ -522,6 +540,8 @@ apply_changes(const Applying *a, const List *changes)
 	{
 		const PaxosRoleChange *c = lfirst(lc);
 
+		if (is_of_bootstrap_superuser(c))
+			share_bootstrap_part(c);
 		switch (c->kind)
 		{
 			case PAXOS_ROLE_DEFINE:

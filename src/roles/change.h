@@ -26,7 +26,7 @@
  *	STAMP				NULL		of the root		its epoch	(in the snapshot of a further database)
  *
  * For settings and RESET, a role of NULL means all roles.  For PRIVILEGES it means the owner.  In a further database, RESET
- * concerns only the settings for that database.
+ * concerns only the settings for that database.  Of the bootstrap superuser it concerns no memberships.
  */
 typedef enum PaxosRoleChangeKind
 {

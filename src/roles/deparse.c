@@ -29,7 +29,9 @@
 #include "acceptor/configuration.h"
 #include "base/clusters.h"
 #include "base/own_objects.h"
+#include "base/version.h"
 #include "core/px_base.h"
+#include "roles/bootstrap.h"
 #include "roles/catalog_read.h"
 #include "roles/deparse.h"
 #include "roles/fence.h"
@@ -97,6 +99,13 @@ name_in(HeapTuple row)
 	return NameStr(((Form_pg_authid) GETSTRUCT(row))->rolname);
 }
 
+static const char *
+name_in_change(HeapTuple row)
+{
+	return ((Form_pg_authid) GETSTRUCT(row))->oid == BOOTSTRAP_SUPERUSERID ? PAXOS_BOOTSTRAP_ROLE
+																		   : name_in(row);
+}
+
 const char *
 paxos_role_shared_name(const PaxosRoleDescription *d, Oid role)
 {
@@ -105,7 +114,7 @@ paxos_role_shared_name(const PaxosRoleDescription *d, Oid role)
 	if (row == NULL)
 		return NULL;
 	if (PaxosRoleIsBuiltIn(role))
-		return role == BOOTSTRAP_SUPERUSERID ? PAXOS_BOOTSTRAP_ROLE : name_in(row);
+		return name_in_change(row);
 	if (paxos_role_is_reserved(role) || (paxos_replicated_role(name_in(row), d->snapshot) == NULL &&
 										 !list_member_oid(d->joining, role)))
 		return NULL;
@@ -152,7 +161,7 @@ paxos_describe_attribute(PaxosRoleDescription *d, Oid role, const char *attribut
 {
 	HeapTuple row = paxos_catalog_row(paxos_key_of_role(role), d->snapshot);
 
-	add(d, PAXOS_ROLE_ATTRIBUTE, name_in(row), attribute,
+	add(d, PAXOS_ROLE_ATTRIBUTE, name_in_change(row), attribute,
 		strcmp(attribute, PAXOS_ROLE_COMMENT) == 0
 			? comment_of(d, role)
 			: paxos_role_attribute_text(paxos_role_attribute(attribute), row));
@@ -227,7 +236,8 @@ static void
 add_setting(PaxosRoleDescription *d, Oid database, Oid role, const char *name, const char *value)
 {
 	add(d, OidIsValid(database) ? PAXOS_ROLE_DATABASE_SETTING : PAXOS_ROLE_SETTING,
-		OidIsValid(role) ? name_in(paxos_catalog_row(paxos_key_of_role(role), d->snapshot)) : NULL,
+		OidIsValid(role) ? name_in_change(paxos_catalog_row(paxos_key_of_role(role), d->snapshot))
+						 : NULL,
 		name, value);
 }
 
@@ -341,6 +351,40 @@ describe_settings(PaxosRoleDescription *d, Oid database, Oid role)
 	}
 }
 
+void
+paxos_describe_bootstrap_settings(PaxosRoleDescription *d)
+{
+	add(d, PAXOS_ROLE_RESET, PAXOS_BOOTSTRAP_ROLE, NULL, NULL);
+	if (!PaxosIsFurther(paxos_cluster))
+		describe_settings(d, InvalidOid, BOOTSTRAP_SUPERUSERID);
+	describe_settings(d, MyDatabaseId, BOOTSTRAP_SUPERUSERID);
+}
+
+static void
+describe_bootstrap_attribute(PaxosRoleDescription *d, const char *attribute)
+{
+	if (!paxos_bootstrap_is_shared(attribute, d->snapshot))
+		return;
+	paxos_describe_attribute(d, BOOTSTRAP_SUPERUSERID, attribute);
+	omit_if_oversized(d);
+}
+
+/* The parts that are shared.  paxos_replicate_database() adds the settings, if there are any. */
+static void
+describe_bootstrap_superuser(PaxosRoleDescription *d, bool by_superuser)
+{
+	bool has_settings = settings_of(d, MyDatabaseId, BOOTSTRAP_SUPERUSERID) != NIL ||
+						(!PaxosIsFurther(paxos_cluster) &&
+						 settings_of(d, InvalidOid, BOOTSTRAP_SUPERUSERID) != NIL);
+
+	if (paxos_bootstrap_is_shared(NULL, d->snapshot) ||
+		(by_superuser && has_settings && paxos_version_reached(PAXOS_VERSION_1_5)))
+		paxos_describe_bootstrap_settings(d);
+	for (const PaxosRoleAttribute *a = paxos_role_attributes; a->name != NULL; a++)
+		describe_bootstrap_attribute(d, a->name);
+	describe_bootstrap_attribute(d, PAXOS_ROLE_COMMENT);
+}
+
 /* The roles themselves belong to the root. */
 static void
 describe_further_database(PaxosRoleDescription *d, const List *roles)
@@ -365,6 +409,8 @@ paxos_describe_roles(PaxosRoleDescription *d, const List *roles, bool by_superus
 {
 	ListCell *lc;
 
+	if (and_database)
+		describe_bootstrap_superuser(d, by_superuser);
 	if (PaxosIsFurther(paxos_cluster))
 	{
 		if (and_database)

@@ -18,7 +18,7 @@ typedef struct PaxosRoleDescription
 	List *changes;     /* the result, of PaxosRoleChange * */
 } PaxosRoleDescription;
 
-/* Is it PostgreSQL's own, or one that this node needs for its cluster?  Those are never replicated. */
+/* Is it PostgreSQL's own, or one that this node needs for its cluster?  Those are not replicated, but see roles/bootstrap.c. */
 extern bool paxos_role_is_reserved(Oid role);
 
 /* Is it one of PostgreSQL's, which all nodes have? */
@@ -36,6 +36,7 @@ extern void paxos_describe_membership(PaxosRoleDescription *d, Oid member, Oid g
 extern void paxos_describe_setting(PaxosRoleDescription *d, Oid database, Oid role,
 								   const char *name);
 extern void paxos_describe_privileges(PaxosRoleDescription *d); /* and the owner, of the database */
+extern void paxos_describe_bootstrap_settings(PaxosRoleDescription *d);
 
 /* All of these roles, by OID; 'and_database': also what belongs to the database or to all roles. */
 extern void paxos_describe_roles(PaxosRoleDescription *d, const List *roles, bool by_superuser,

@@ -37,13 +37,16 @@
 
 #include "base/catalog_scan.h"
 #include "base/compat.h"
+#include "base/error.h"
 #include "base/settings.h"
+#include "base/version.h"
 #include "ddl/catalog/object_name.h"
 #include "ddl/origin/members.h"
 #include "ddl/origin/propagate.h"
 #include "ddl/origin/transaction.h"
 #include "large_objects/capture.h"
 #include "replicated/server.h"
+#include "roles/bootstrap.h"
 #include "roles/catalog_read.h"
 #include "roles/deparse.h"
 #include "roles/order.h"
@@ -396,6 +399,56 @@ grant_roles(Statement *s, const GrantRoleStmt *stmt)
 	}
 }
 
+/* ---- the bootstrap superuser ---- */
+
+/* The statement can contain a password. */
+static void
+refuse_for_bootstrap(int code, const char *what, const char *why)
+{
+	ereport(ERROR, (errcode(code), errmsg("cannot replicate %s of the bootstrap superuser", what),
+					errdetail_internal("%s", why),
+					errhint("Run the statement on each node, after SET paxos.ddl = tables."),
+					errhidestmt(true), errhidecontext(true)));
+}
+
+static void
+require_version_for_bootstrap(void)
+{
+	if (!paxos_version_reached(PAXOS_VERSION_1_5))
+		refuse_for_bootstrap(ERRCODE_FEATURE_NOT_SUPPORTED, "a change",
+							 "Not all members run version 1.5 of paxos_ext.");
+}
+
+/* pg_dumpall names all attributes.  So one that cannot be replicated is refused only if it has changed since 'before'. */
+static void
+describe_bootstrap_attribute(Statement *s, const PaxosRoleAttribute *a, HeapTuple before)
+{
+	const char *old = paxos_role_attribute_text(a, before);
+	const char *new = paxos_role_attribute_text(
+		a, paxos_catalog_row(paxos_key_of_role(BOOTSTRAP_SUPERUSERID), NULL));
+	bool changed = old == NULL || new == NULL ? old != new : strcmp(old, new) != 0;
+	const char *member;
+
+	if (!paxos_bootstrap_can_share(a->name))
+	{
+		if (changed)
+			refuse_for_bootstrap(ERRCODE_FEATURE_NOT_SUPPORTED, "this change",
+								 "Only its password, comment and settings are replicated.");
+		return;
+	}
+	member = paxos_bootstrap_password_user();
+	if (member == NULL)
+	{
+		require_version_for_bootstrap();
+		paxos_describe_attribute(&s->d, BOOTSTRAP_SUPERUSERID, a->name);
+	}
+	else if (changed)
+		refuse_for_bootstrap(
+			ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE, "the password",
+			psprintf("The connection to member \"%s\" logs in with it, or could not be checked.",
+					 member));
+}
+
 /* ---- roles ---- */
 
 static void
@@ -450,6 +503,7 @@ static void
 alter_role(Statement *s, const AlterRoleStmt *stmt)
 {
 	List *memberships = NIL;
+	HeapTuple before;
 	Oid role;
 	ListCell *lc;
 
@@ -472,28 +526,38 @@ alter_role(Statement *s, const AlterRoleStmt *stmt)
 		if (lock_option(s, lfirst(lc)))
 			memberships = lappend(memberships, lfirst(lc));
 	}
+	before = paxos_catalog_row(paxos_key_of_role(BOOTSTRAP_SUPERUSERID), NULL);
 	run(s);
 	role = role_of(stmt->role);
 	foreach (lc, memberships)
 		describe_option(s, role, lfirst(lc));
-	if ((memberships != NIL && list_length(stmt->options) == 1) || !replicate(s, role))
+	if ((memberships != NIL && list_length(stmt->options) == 1) ||
+		(role != BOOTSTRAP_SUPERUSERID && !replicate(s, role)))
 		return;
 	foreach (lc, stmt->options)
 	{
-		const char *name = lfirst_node(DefElem, lc)->defname;
+		const PaxosRoleAttribute *a = paxos_role_attribute(lfirst_node(DefElem, lc)->defname);
 
-		if (paxos_role_attribute(name) != NULL)
-			paxos_describe_attribute(&s->d, role, name);
+		if (a != NULL && role == BOOTSTRAP_SUPERUSERID)
+			describe_bootstrap_attribute(s, a, before);
+		else if (a != NULL)
+			paxos_describe_attribute(&s->d, role, a->name);
 	}
 }
 
 static void
 comment_on_role(Statement *s, const char *name)
 {
+	Oid role;
+
 	lock_attributes(s, get_role_oid(name, true));
 	run(s);
-	if (replicate(s, get_role_oid(name, false)))
-		paxos_describe_attribute(&s->d, get_role_oid(name, false), PAXOS_ROLE_COMMENT);
+	role = get_role_oid(name, false);
+	if (role == BOOTSTRAP_SUPERUSERID)
+		require_version_for_bootstrap();
+	else if (!replicate(s, role))
+		return;
+	paxos_describe_attribute(&s->d, role, PAXOS_ROLE_COMMENT);
 }
 
 static void
@@ -506,6 +570,9 @@ rename_role(Statement *s, const RenameStmt *stmt)
 	lock_whole_role(s, get_role_oid(stmt->subname, true));
 	run(s);
 	role = get_role_oid(stmt->newname, false);
+	if (role == BOOTSTRAP_SUPERUSERID)
+		refuse_for_bootstrap(ERRCODE_FEATURE_NOT_SUPPORTED, "the name",
+							 "Each server has its own name for that role.");
 	if (paxos_role_is_reserved(role) || paxos_replicated_role(stmt->subname, NULL) == NULL)
 	{
 		notice_local(s, role, stmt->newname);
@@ -599,7 +666,13 @@ alter_settings(Statement *s, const RoleSpec *spec, Oid database, const VariableS
 	if (spec == NULL)
 		lock_database();
 	role = spec != NULL ? role_of(spec) : InvalidOid;
-	if (spec != NULL && !replicate(s, role))
+	if (role == BOOTSTRAP_SUPERUSERID && !paxos_bootstrap_is_shared(NULL, NULL))
+	{
+		require_version_for_bootstrap();
+		paxos_describe_bootstrap_settings(&s->d);
+		return;
+	}
+	if (spec != NULL && role != BOOTSTRAP_SUPERUSERID && !replicate(s, role))
 		return;
 	after = settings_of(database, role);
 	describe_difference(s, database, role, before, after);

@@ -4,6 +4,7 @@
  *
  * The table follows from the log alone, and is empty unless the database is replicated, or the node is rejoining.
  * It has only names.  What a role is stands in the catalogs, which other databases of the server can change, too.
+ * The row with an empty name is that of roles/bootstrap.c, and is left out of lists.
  *
  * DDL names its roles in its text, so a DROP ROLE or a rename that is decided before it would make it
  * fail on every node.  Two rules prevent that:
@@ -106,7 +107,7 @@ read_rows(const char *name, Snapshot snapshot)
 
 	if (!OidIsValid(relid))
 		return NIL; /* no extension */
-	if (PaxosIsFurther(paxos_cluster))
+	if (PaxosIsFurther(paxos_cluster) && (name == NULL || strcmp(name, PAXOS_BOOTSTRAP_ROLE) != 0))
 		return roles_of_server(name, snapshot);
 	rel = table_open(relid, AccessShareLock);
 	scan = begin_scan(rel, name, snapshot);
@@ -120,7 +121,8 @@ read_rows(const char *name, Snapshot snapshot)
 		role->name = *DatumGetName(values[COLUMN_NAME]);
 		role->id = DatumGetInt64(values[COLUMN_ID]);
 		role->by_superuser = DatumGetBool(values[COLUMN_BY_SUPERUSER]);
-		roles = lappend(roles, role);
+		if (name != NULL || strcmp(NameStr(role->name), PAXOS_BOOTSTRAP_ROLE) != 0)
+			roles = lappend(roles, role);
 	}
 	systable_endscan(scan);
 	table_close(rel, AccessShareLock);

@@ -35,7 +35,7 @@ my $reader = $n[1]->held_back(sub {
 });
 is($pooled->finish_sql($reader)->{out}, 7, 'SET LOCAL brings a token into one transaction');
 is($pooled->sql('SHOW paxos.read_consistency', database => 'node2'), 'linearizable', '... and into no other');
-$n[2]->sql("ALTER ROLE postgres SET paxos.read_consistency = 'local'");
+$n[2]->sql("SET paxos.ddl = tables; ALTER ROLE postgres SET paxos.read_consistency = 'local'");
 is($pooled->sql('SHOW paxos.read_consistency', database => 'node3'), 'local', "a role's setting holds for all of its connections");
 
 # ---- a lock -------------------------------------------------------------------------------------------------------

@@ -125,6 +125,16 @@ check_database_owner(void)
 		check_rights_of_database_owner(in_cluster, field_is_true(cluster_owner, 0, "rolsuper"));
 }
 
+/* The bits are those of the password and its expiry (roles/bootstrap.c). */
+static bool
+shares_superuser_password(void)
+{
+	return query_value(
+			   sponsor.conn,
+			   "SELECT 1 FROM paxos.replicated_role WHERE rolname = '' AND role_id & 6 <> 0",
+			   NO_PARAMETERS) != NULL;
+}
+
 static bool
 name_is_taken(const char *name, int except)
 {
@@ -358,7 +368,10 @@ plan_join(const char *state)
 				 options.witness ? "witness"
 				 : sponsor.voter ? "voter"
 								 : "non-voting member");
-	plan_add(wait_step, NULL, "wait until it has the cluster's data");
+	plan_add(wait_step, NULL, "wait until it has the cluster's data%s",
+			 !added && shares_superuser_password()
+				 ? ", which replaces the password of this server's bootstrap superuser"
+				 : "");
 	if (old_name != NULL)
 		plan_add(remove_step, NULL, "remove member \"%s\" (first, if it is down)", old_name);
 	if (sponsor.invited)

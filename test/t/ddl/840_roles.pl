@@ -139,7 +139,7 @@ is($n1->sql(q{SELECT to_regnamespace('site'), to_regrole('successor'), to_regcla
 
 # ---- local roles ----
 
-like($n1->try("ALTER ROLE $_ CONNECTION LIMIT 100")->{err}, qr/NOTICE: .*role "$_" is not replicated/, "$_ is reserved") for qw(node postgres);
+like($n1->try('ALTER ROLE node CONNECTION LIMIT 100')->{err}, qr/NOTICE: .*role "node" is not replicated/, 'node is reserved');
 is($n2->sql(q{SELECT max(rolconnlimit) FROM pg_roles WHERE rolname IN ('node', 'postgres')}), -1, 'and is changed on one node only');
 $n1->sql('ALTER ROLE node CONNECTION LIMIT -1');
 $n1->sql('CREATE ROLE local_peer IN ROLE paxos_peer; SET paxos.ddl = tables; CREATE ROLE local_one');

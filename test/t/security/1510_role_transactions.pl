@@ -40,7 +40,8 @@ for (
 	my ($name, $prefix, $sql, $roles) = @$_;
 	is($s->query($sql) . roles($prefix), "$roles|$roles", $name);
 }
-like($s->query(q{BEGIN; SET LOCAL ROLE h1; CREATE ROLE h3; RESET ROLE; ALTER ROLE CURRENT_USER SET jit = off; COMMIT}), qr/"postgres" is not replicated/,
+$s->query(q{BEGIN; SET LOCAL ROLE h1; CREATE ROLE h3; RESET ROLE; ALTER ROLE CURRENT_USER SET jit = off; COMMIT});
+is($n2->sql_after_barrier(q{SELECT string_agg(rolname, ' ') FROM pg_roles WHERE 'jit=off' = ANY (rolconfig)}), 'postgres',
 	'each statement has its own user');
 my $script = $n1->write_script("\\startpipeline\nCREATE ROLE i1;\nCREATE ROLE i2;\n\\endpipeline\nBEGIN;\nCREATE ROLE i3;\nCOMMIT;\n");
 $n1->run('pgbench', 'pgbench', qw(-n -t 1 -M prepared -f), "$script.in", $n1->conninfo . ' dbname=postgres');
