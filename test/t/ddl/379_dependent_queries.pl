@@ -26,7 +26,8 @@ $gate->query('BEGIN; LOCK gate');
 $s->ask('SET paxos.row_locks = local; SET paxos.read_consistency = local; ALTER TABLE member ADD salary int');
 $n1->poll_sql(q{SELECT count(*) FROM pg_locks WHERE relation = 'gate'::regclass AND NOT granted}, 1);
 $n1->held_back(sub {
-	$n2->sql(q{SET paxos.ddl = 'all'; SET paxos.row_locks = local; CREATE VIEW numbered AS SELECT n FROM members() WITH ORDINALITY m (name, n)});
+	$n2->sql(q{SET paxos.ddl = 'all'; SET paxos.row_locks = local; SET paxos.read_consistency = local;
+		CREATE VIEW numbered AS SELECT n FROM members() WITH ORDINALITY m (name, n)});
 	my $slot = $n2->sql('SELECT applied FROM paxos.status');
 	$gate->query('COMMIT');
 	$n2->await_commands($slot);

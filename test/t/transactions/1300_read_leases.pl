@@ -38,9 +38,8 @@ sub set_leases
 }
 
 # ---- the default ----
-is($leader->sql('SHOW paxos.lease_reads'), 'off', 'leases are off at first');
+is($leader->sql('SHOW paxos.lease_reads'), 'on', 'leases are on');
 $leader->sql('SELECT paxos_replicate_database()');
-is($_->sql('SHOW paxos.lease_reads'), 'on', "and on in a replicated database, on node $_->{number}") for $c->nodes;
 $leader->sql('CREATE TABLE t (id int PRIMARY KEY, v int NOT NULL); INSERT INTO t VALUES (1, 0)');
 is($leader->sql("SET parallel_setup_cost = 0; SET parallel_tuple_cost = 0; SET min_parallel_table_scan_size = 0; SELECT count(*) FROM t"),
 	1, 'a parallel query works with that default');
@@ -166,6 +165,4 @@ is(counter($holder, 'lease_reads'), $before, 'the setting turns them off');
 set_leases($newcomer, 'true', 'on');
 set_leases($newcomer, 'always');
 await_lease($holder);
-$first->sql('SELECT paxos_unreplicate_database()');
-is($first->sql('SHOW paxos.lease_reads'), 'off', 'the default ends with paxos_unreplicate_database()');
 done_testing;

@@ -53,7 +53,7 @@ like(behind('DELETE FROM t WHERE id = 3', 'INSERT INTO child VALUES (2, 3)', 'CO
 is(behind($add, 'ALTER TABLE t ADD more int', 'COMMIT'), '', 'DDL');
 
 # Without cluster-wide locks, a session that locks a table is canceled by the commit, as by any other.
-like(behind($add, 'BEGIN; LOCK t; COMMIT', 'COMMIT'), qr/40001/, 'a local table lock');
+like(behind($add, 'SET paxos.row_locks = local; BEGIN; LOCK t; COMMIT', 'COMMIT'), qr/40001/, 'a local table lock');
 $n1->sql('SELECT paxos_replicate_database()');
 is(behind($add, "BEGIN; $add RETURNING n; COMMIT", 'COMMIT'), 12, 'with cluster-wide row locks');
 is(behind($add, 'BEGIN; LOCK t; SELECT n FROM t WHERE id = 1; COMMIT', 'COMMIT'), 13, 'a table lock');
