@@ -31,6 +31,10 @@ $n1->sql("SELECT paxos.share_setting('paxos.$_', '$removed{$_}')") for keys %rem
 my $in_file = q{SELECT count(*) FROM pg_file_settings WHERE sourcefile ~ 'auto.conf$' AND name ~ '} . join('|', keys %removed) . q{'};
 $n2->poll_sql($in_file, 4);
 
+# Shared settings can be secrets.
+my $analyzed = q{SELECT count(*) FROM pg_stats WHERE (schemaname, tablename) = ('paxos', 'setting') AND attname IN ('value', 'error')};
+is($n1->sql("ANALYZE paxos.setting; $analyzed"), 2, 'version 1.4 has statistics of their values and errors');
+
 sub is_unharmed
 {
 	my ($n, $name) = @_;
@@ -46,6 +50,8 @@ for my $n ($n1, $n3, $n2)
 	$n->sql('ALTER EXTENSION paxos_ext UPDATE');
 	is_unharmed($n, 'new script');
 }
+is($n1->sql($analyzed), 0, 'the update deletes the statistics of shared settings');
+is($n1->sql("ANALYZE paxos.setting; $analyzed"), 0, '... and ANALYZE gathers no new ones');
 my $n4 = $c->add_server;
 $n4->run_build(undef);
 $n4->start;
