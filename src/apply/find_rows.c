@@ -11,7 +11,8 @@
  * with the rows of the sequential scan by sorting (apply/match_rows.c).
  *
  * Rows are compared by the SHA-256 of their text.  The 64-bit key of a row merely spares a scan most of that work: a user
- * could construct two rows with one key, and nodes would then change different rows.
+ * could construct two rows with one key, and nodes would then change different rows.  Rows with one text can still differ in
+ * an xml or tsquery value (values/exact_text.c).  In such a table all of them are found, and the one that is meant is preferred.
  *
  * State: the places of the rows, while one set is applied.  In the learner they stay valid, because nobody else commits
  * a change.  A parallel apply worker gives up if it misses a row (apply/write_set.c).
@@ -39,6 +40,7 @@
 #include "base/compat.h"
 #include "base/secret_hash.h"
 #include "tables/row_identity.h"
+#include "values/exact_text.h"
 #include "values/value_text.h"
 
 /* Index scans may pass over this many rows for each page of the table, before a sequential scan is cheaper. */
@@ -67,6 +69,7 @@ typedef struct Wanted
 	Size locks;
 	Size changed; /* how much of that has been done */
 	Size locked;
+	bool wants_all; /* they can differ */
 	Places found;
 } Wanted;
 
@@ -76,6 +79,7 @@ typedef struct PaxosFinder
 	MemoryContext per_row;
 	PaxosIdentity *identity;
 	FmgrInfo *output;
+	FmgrInfo *exact_output; /* NULL if no column needs it */
 	HTAB *wanted;
 	HTAB *keys;        /* paxos_identity_key() of all that are wanted */
 	int64 misses_left; /* negative: indexes have been given up */
@@ -105,7 +109,7 @@ add_place(PaxosFinder *f, Places *places, ItemPointerData tid)
 static bool
 is_complete(const Wanted *w)
 {
-	return w->found.n >= Max(w->changes, w->locks);
+	return !w->wants_all && w->found.n >= Max(w->changes, w->locks);
 }
 
 static PaxosFinder *
@@ -128,6 +132,11 @@ make_finder(PaxosApply *apply, PaxosApplyTable *t)
 	f->per_row = AllocSetContextCreate(cxt, "paxos compared row", ALLOCSET_DEFAULT_SIZES);
 	f->identity = paxos_identity_of(t->rel, t->table_id);
 	f->output = paxos_outputs(RelationGetDescr(t->rel));
+	for (int i = 0; i < t->info->natts && f->exact_output == NULL; i++)
+	{
+		if (paxos_needs_exact_text(t->info->columns[i].type))
+			f->exact_output = paxos_exact_outputs(RelationGetDescr(t->rel));
+	}
 	f->wanted =
 		hash_create("paxos wanted rows", 16, &wanted, HASH_ELEM | HASH_FUNCTION | HASH_CONTEXT);
 	f->keys = hash_create("paxos wanted keys", 16, &keys, HASH_ELEM | HASH_FUNCTION | HASH_CONTEXT);
@@ -161,7 +170,7 @@ key_as_row(PaxosApplyTable *t, const PaxosSetRow *row)
 }
 
 static PaxosRowDigest
-digest_of(PaxosFinder *f, TupleTableSlot *row)
+digest_by(PaxosFinder *f, FmgrInfo *output, TupleTableSlot *row)
 {
 	const PaxosIdentityColumns *columns = paxos_identity_columns(f->identity, row);
 	pg_cryptohash_ctx *hash = pg_cryptohash_create(PG_SHA256);
@@ -177,7 +186,7 @@ digest_of(PaxosFinder *f, TupleTableSlot *row)
 
 		if (isnull)
 			continue;
-		text = paxos_fixed_output(&f->output[attnum - 1], value);
+		text = paxos_fixed_output(&output[attnum - 1], value);
 		failed = pg_cryptohash_update(hash, (uint8 *) &attnum, sizeof(attnum)) < 0 ||
 				 pg_cryptohash_update(hash, (uint8 *) text, strlen(text) + 1) < 0;
 	}
@@ -185,6 +194,12 @@ digest_of(PaxosFinder *f, TupleTableSlot *row)
 		elog(ERROR, "could not compute the digest of a row: %s", pg_cryptohash_error(hash));
 	pg_cryptohash_free(hash);
 	return digest;
+}
+
+static PaxosRowDigest
+digest_of(PaxosFinder *f, TupleTableSlot *row)
+{
+	return digest_by(f, f->output, row);
 }
 
 /* NULL if the set wants no row like this one. */
@@ -419,7 +434,7 @@ paxos_find_want(PaxosApply *apply, PaxosApplyTable *t, const PaxosSetRow *row)
 		return;
 	}
 	if (!known)
-		*w = (Wanted){digest};
+		*w = (Wanted){digest, .wants_all = f->exact_output != NULL};
 	if (row->what >= PAXOS_ROW_LOCKED)
 		w->locks++;
 	else
@@ -474,6 +489,33 @@ paxos_find_rest(PaxosApplyTable *t)
 
 /* ---- using them ---- */
 
+/* Of the rows that have not been changed yet, one that is exactly like the key becomes the next. */
+static void
+prefer_exact(PaxosApplyTable *t, Wanted *w, TupleTableSlot *key)
+{
+	PaxosFinder *f = t->finder;
+	MemoryContext old = MemoryContextSwitchTo(f->per_row);
+	PaxosRowDigest wanted = digest_by(f, f->exact_output, key);
+
+	for (Size i = w->changed; i < w->found.n; i++)
+	{
+		ItemPointerData tid = w->found.at[i];
+		PaxosRowDigest digest;
+
+		CHECK_FOR_INTERRUPTS();
+		MemoryContextReset(f->per_row);
+		if (!table_tuple_fetch_row_version(t->rel, &tid, SnapshotSelf, t->found))
+			continue;
+		digest = digest_by(f, f->exact_output, t->found);
+		if (memcmp(&digest, &wanted, sizeof(digest)) != 0)
+			continue;
+		w->found.at[i] = w->found.at[w->changed];
+		w->found.at[w->changed] = tid;
+		break;
+	}
+	MemoryContextSwitchTo(old);
+}
+
 /*
  * A set can lock one row in several modes, so locks go round the rows that there are.  A row that is missing
  * is treated as in a table with a primary key: this node has diverged, which paxos_verify() reports.
@@ -489,6 +531,8 @@ paxos_find_take(PaxosApplyTable *t, const PaxosSetRow *row)
 		return take_further(t, row, key);
 	if (w == NULL || w->found.n == 0)
 		return false;
+	if (w->wants_all && row->what < PAXOS_ROW_LOCKED && w->changed + 1 < w->found.n)
+		prefer_exact(t, w, key);
 	at = row->what >= PAXOS_ROW_LOCKED ? w->locked++ % w->found.n : w->changed++;
 	return at < w->found.n &&
 		   table_tuple_fetch_row_version(t->rel, &w->found.at[at], SnapshotSelf, t->found);

@@ -111,7 +111,7 @@
 #include "tables/owned_sequences.h"
 #include "tables/parsed_text.h"
 #include "tables/table.h"
-#include "values/value_text.h"
+#include "values/exact_text.h"
 #include "writeset/capture.h"
 #include "writeset/propose.h"
 
@@ -501,7 +501,7 @@ ship_rows(Becoming *b)
 
 	paxos_part_begin_rows(&s.rows, CurrentMemoryContext);
 	s.row = table_slot_create(s.rel, NULL);
-	s.output = paxos_outputs(RelationGetDescr(s.rel));
+	s.output = paxos_exact_outputs(RelationGetDescr(s.rel));
 	s.parsed = paxos_parsed_arguments(s.rel, PAXOS_PARSED_BY_ANY);
 	s.table.hold = PAXOS_TABLE_CHANGED; /* its number is not known yet */
 	s.rows.body.n_tables = 1;

@@ -48,6 +48,7 @@
 #include "tables/missing.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
+#include "values/exact_text.h"
 #include "values/expression_write.h"
 #include "values/inner_types.h"
 #include "values/portable.h"
@@ -159,6 +160,7 @@ describe_column(PaxosApiColumn *c, Relation rel, Form_pg_attribute att, MemoryCo
 	fmgr_info_cxt(func, &c->input, context);
 	getTypeOutputInfo(c->type, &func, &is_varlena);
 	fmgr_info_cxt(func, &c->output, context);
+	paxos_use_exact_text(&c->output, c->type);
 
 	c->comparable = OidIsValid(lookup_type_cache(c->type, TYPECACHE_CMP_PROC)->cmp_proc);
 	c->equal_alike = paxos_portable_comparison(c->type, c->collation, false);
@@ -315,7 +317,7 @@ paxos_api_open(Oid relid, Relation *rel)
 bool
 paxos_api_needs_origin(Relation rel)
 {
-	return rel->rd_rel->relkind != RELKIND_RELATION ||
+	return rel->rd_rel->relkind != RELKIND_RELATION || paxos_fast_path_loses_values(rel) ||
 		   (paxos_database_replicated() && paxos_needs_origin(rel)) ||
 		   (paxos_only_by_writeset(rel) && paxos_referred_columns(rel) == NULL);
 }

@@ -25,6 +25,7 @@
 #include "keyed/columns.h"
 #include "keyed/json.h"
 #include "keyed/sum.h"
+#include "values/exact_text.h"
 #include "values/value_text.h"
 
 /* ------------------------------------------------------------------
@@ -294,13 +295,14 @@ flag_of(const PaxosApiColumn *c, const JsonbValue *v, bool is_default)
 
 /*
  * A returned row shows a JSON null and SQL's null alike, also within an array or a record.  To match that row, such a value
- * is compared as JSON.  So is one whose type has no equality.
+ * is compared as JSON.  So is one whose type has no equality, or whose text omits something.
  */
 static uint8
 condition_op(const PaxosApiColumn *c, uint8 op, bool isnull)
 {
-	bool as_json =
-		isnull ? is_json(c->base) : !c->comparable || (c->has_json && c->base != JSONBOID);
+	bool as_json = isnull ? is_json(c->base)
+						  : !c->comparable || (c->has_json && c->base != JSONBOID) ||
+								paxos_needs_exact_text(c->base);
 
 	if (as_json && (op == PAXOS_COND_EQ || op == PAXOS_COND_NE))
 		return op == PAXOS_COND_EQ ? PAXOS_COND_JSON_EQ : PAXOS_COND_JSON_NE;

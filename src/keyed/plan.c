@@ -422,7 +422,7 @@ recognise(PaxosKeyedForm *form, Query *query, PlannedStmt *plan, Relation rel)
 	Relation pk;
 	bool good;
 
-	if (paxos_needs_origin(rel))
+	if (paxos_needs_origin(rel) || paxos_fast_path_loses_values(rel))
 		return false;
 	if (paxos_only_by_writeset(rel))
 	{

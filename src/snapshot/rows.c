@@ -27,6 +27,7 @@
 
 #include "snapshot/rows.h"
 #include "tables/origin_only.h"
+#include "values/exact_text.h"
 #include "values/value_text.h"
 
 #define PIECE_BYTES (1024 * 1024)
@@ -208,6 +209,8 @@ choose_columns(Scanner *s, const PaxosRowsSpec *spec)
 		else
 			getTypeBinaryOutputInfo(type, &output, &varlena);
 		fmgr_info(output, &s->outputs[i]);
+		if (s->as_text)
+			paxos_use_exact_text(&s->outputs[i], type);
 	}
 }
 

@@ -94,7 +94,8 @@ normalize_column(Relation rel, TupleTableSlot *row, const FormData_pg_attribute 
 	MemoryContextSwitchTo(scratch);
 	if (paxos_normalize_value(att, &value) && (old == NULL || !is_kept(rel, old, att, given)))
 	{
-		change = paxos_text_can_change_content(att->atttypid, given) ? OF_CONTENT : OF_LAYOUT;
+		change =
+			paxos_text_can_change_content(att->atttypid, given, value) ? OF_CONTENT : OF_LAYOUT;
 		replace_value(row, att->attnum, value, false);
 	}
 	MemoryContextSwitchTo(caller);
@@ -164,7 +165,8 @@ paxos_normalize_computed(const FormData_pg_attribute *att, Datum *value)
 	Datum given = *value;
 
 	if (paxos_value_round_time(att, value) ||
-		(paxos_normalize_value(att, value) && paxos_text_can_change_content(att->atttypid, given)))
+		(paxos_normalize_value(att, value) &&
+		 paxos_text_can_change_content(att->atttypid, given, *value)))
 		check_domain(att);
 }
 

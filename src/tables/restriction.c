@@ -24,6 +24,7 @@
 #include "tables/origin_only.h"
 #include "tables/restriction.h"
 #include "tables/table.h"
+#include "values/exact_text.h"
 
 /* The consensus table that a policy is of, if it is one. */
 Oid
@@ -71,6 +72,17 @@ bool
 paxos_needs_origin(Relation rel)
 {
 	return paxos_has_origin_only(rel) || paxos_rows_need_code(RelationGetRelid(rel), true);
+}
+
+bool
+paxos_fast_path_loses_values(Relation rel)
+{
+	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
+	{
+		if (paxos_needs_exact_text(TupleDescAttr(RelationGetDescr(rel), i)->atttypid))
+			return true;
+	}
+	return false;
 }
 
 /*

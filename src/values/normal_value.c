@@ -2,11 +2,13 @@
  * normal_value.c
  *	  Values that their text does not preserve.
  *
- * The text of a value can omit something that functions see: the grouping of a tsquery, the declaration of an XML
- * document, the last digits of a seg, the sign of a NaN.  If only some nodes kept that, one could accept a row for which
- * the indexes of the others raise an error.
+ * The text of a value can omit something that functions see: the last digits of a seg, the sign of a NaN.  If only some
+ * nodes kept that, one could accept a row for which the indexes of the others raise an error.
  *
- * No state.
+ * The grouping of a tsquery and the declaration of an XML document are lost only where values/exact_text.c does not
+ * apply: in keyed operations of earlier versions, and while a member runs such a version, which would not pass them on.
+ *
+ * State: the last transaction in which that was so.
  */
 #include "postgres.h"
 
@@ -14,12 +16,16 @@
 
 #include "access/transam.h"
 #include "catalog/pg_type.h"
+#include "storage/proc.h"
 #include "utils/array.h"
 #include "utils/datum.h"
 #include "utils/lsyscache.h"
 
+#include "base/compat.h"
 #include "base/stand_aside.h"
+#include "base/version.h"
 #include "values/contrib.h"
+#include "values/exact_text.h"
 #include "values/inner_types.h"
 #include "values/normal_value.h"
 #include "values/value_check.h"
@@ -131,22 +137,22 @@ is_empty_with_dimensions(const ArrayType *array)
 }
 
 static bool
-find_empty_array(Oid type, int32 typmod, Datum value, void *found)
+find_loss(Oid type, int32 typmod, Datum value, void *found)
 {
-	if (type_is_array(type) && is_empty_with_dimensions(DatumGetArrayTypeP(value)))
+	if ((own_loss(type) > PAXOS_LOSES_LAYOUT && type != XMLOID && type != TSQUERYOID) ||
+		(type_is_array(type) && is_empty_with_dimensions(DatumGetArrayTypeP(value))))
 		*(bool *) found = true;
 	return !*(bool *) found;
 }
 
 bool
-paxos_text_can_change_content(Oid type, Datum value)
+paxos_text_can_change_content(Oid type, Datum value, Datum normal)
 {
 	bool found = false;
 
-	if (paxos_text_loss(type) > PAXOS_LOSES_LAYOUT)
-		return true;
-	paxos_value_visit(type, -1, value, find_empty_array, &found);
-	return found;
+	paxos_value_visit(type, -1, value, find_loss, &found);
+	return found || (paxos_needs_exact_text(type) &&
+					 strcmp(paxos_exact_text(type, value), paxos_exact_text(type, normal)) != 0);
 }
 
 static bool
@@ -182,6 +188,26 @@ may_change(Oid type, Datum value)
 	return paxos_text_loss(type) != PAXOS_LOSES_NOTHING;
 }
 
+/* Asking can wait for a member that has not been heard, which must not happen for each row. */
+static bool
+all_keep_exact_text(void)
+{
+	static LocalTransactionId denied_in = InvalidLocalTransactionId;
+
+	if (denied_in != PaxosMyTransaction() && paxos_version_reached(PAXOS_VERSION_1_5))
+		return true;
+	denied_in = PaxosMyTransaction();
+	return false;
+}
+
+static char *
+text_of(Oid type, Datum value)
+{
+	if (paxos_needs_exact_text(type) && !paxos_applying && all_keep_exact_text())
+		return paxos_exact_text(type, value);
+	return paxos_fixed_text(type, value);
+}
+
 static Datum
 read_back(Oid type, int32 typmod, Datum value, const char *text)
 {
@@ -197,7 +223,7 @@ convert_until_stable(const char *column, Oid type, int32 typmod, Datum value, co
 {
 	for (int i = 0; i < MAX_CONVERSIONS; i++)
 	{
-		char *next = paxos_fixed_text(type, value);
+		char *next = text_of(type, value);
 
 		if (strcmp(next, text) == 0)
 			return value;
@@ -222,7 +248,7 @@ paxos_normalize_value(const FormData_pg_attribute *att, Datum *value)
 
 	if (!may_change(type, *value))
 		return false;
-	text = paxos_fixed_text(type, *value);
+	text = text_of(type, *value);
 	read = read_back(type, typmod, *value, text);
 	if (datum_image_eq(*value, read, att->attbyval, att->attlen))
 		return false;

@@ -22,8 +22,8 @@ extern bool paxos_text_preserves(Oid type);
 /* The most for the type and those within it. */
 extern PaxosTextLoss paxos_text_loss(Oid type);
 
-/* Can the text of this value, which is not null, omit more than its layout? */
-extern bool paxos_text_can_change_content(Oid type, Datum value);
+/* Can this value differ in more than its layout from what paxos_normalize_value() has made of it? */
+extern bool paxos_text_can_change_content(Oid type, Datum value, Datum normal);
 
 /*
  * Replaces a value that is not null with what is read from its text, and returns whether that is another one.  Only a learner

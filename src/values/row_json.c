@@ -204,17 +204,24 @@ paxos_row_jsonb(const char *json)
 	MemoryContextSwitchTo(parsing);
 	PG_TRY();
 	{
-		Datum parsed = DirectFunctionCall1(jsonb_in, CStringGetDatum(json));
+		Datum parsed;
 
+		/* After a call has committed, a callback would change the SQLSTATE (writeset/cancel.c). */
+		error_context_stack = NULL;
+		parsed = DirectFunctionCall1(jsonb_in, CStringGetDatum(json));
 		MemoryContextSwitchTo(caller);
 		row = DatumGetJsonbPCopy(parsed);
 	}
 	PG_CATCH();
 	{
-		if (!is_unrepresentable(geterrcode()))
-			PG_RE_THROW();
+		ErrorData *error;
+
 		MemoryContextSwitchTo(caller);
+		error = CopyErrorData();
 		FlushErrorState();
+		if (!is_unrepresentable(error->sqlerrcode))
+			ThrowErrorData(error);
+		FreeErrorData(error);
 	}
 	PG_END_TRY();
 	MemoryContextDelete(parsing);

@@ -18,7 +18,7 @@
 #include "base/compat.h"
 #include "session/send_parts.h"
 #include "tables/parsed_text.h"
-#include "values/value_text.h"
+#include "values/exact_text.h"
 #include "writeset/describe.h"
 #include "writeset/kept_values.h"
 #include "writeset/keyless.h"
@@ -32,7 +32,7 @@ paxos_describe_begin(PaxosOpenTable *o, const PaxosCapture *set, const PaxosCapt
 	o->row = table_slot_create(o->rel, NULL);
 	paxos_next_row_begin(&o->next, o->rel);
 	o->old = recorded ? table_slot_create(o->rel, NULL) : NULL;
-	o->output = paxos_outputs(RelationGetDescr(o->rel));
+	o->output = paxos_exact_outputs(RelationGetDescr(o->rel));
 	o->parsed = paxos_parsed_arguments(o->rel, PAXOS_PARSED_BY_ANY);
 	o->pk = OidIsValid(t->pk) ? index_open(t->pk, AccessShareLock) : NULL;
 	if (o->pk == NULL && t->identifies)

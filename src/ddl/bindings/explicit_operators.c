@@ -17,6 +17,7 @@
 #include "catalog/objectaccess.h"
 #include "catalog/pg_attrdef.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_collation.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_operator.h"
@@ -26,6 +27,8 @@
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
+#include "utils/builtins.h"
+#include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 
@@ -37,6 +40,8 @@
 #include "ddl/deparse/printable.h"
 #include "tables/object.h"
 #include "tables/stored_tree.h"
+#include "values/exact_text.h"
+#include "values/value_text.h"
 
 /* Nested constructs multiply their operands. */
 #define MAX_COPIED_BYTES ((Size) 1024 * 1024)
@@ -202,6 +207,35 @@ groups_by_comparison(Query *query)
 			range_table_walker(query->rtable, looks_spelled, NULL, QTW_IGNORE_JOINALIASES));
 }
 
+/* A constant is printed by its type's output function.  If that omits something, it becomes a cast of a string. */
+static Node *
+spell_constant(Const *c)
+{
+	char *text;
+	Expr *string;
+	CoerceViaIO *cast;
+
+	if (c->constisnull || !paxos_needs_exact_text(c->consttype))
+		return (Node *) c;
+	text = paxos_exact_text(c->consttype, c->constvalue);
+	if (strcmp(text, paxos_exact_text(
+						 c->consttype,
+						 paxos_fixed_input(c->consttype, c->consttypmod,
+										   paxos_fixed_text(c->consttype, c->constvalue)))) == 0)
+		return (Node *) c;
+	string = (Expr *) makeConst(TEXTOID, -1, DEFAULT_COLLATION_OID, -1, CStringGetTextDatum(text),
+								false, false);
+	if (c->consttype == XMLOID)
+		return (Node *) makeFuncExpr(F_XML, XMLOID, list_make1(string), InvalidOid,
+									 DEFAULT_COLLATION_OID, COERCE_EXPLICIT_CAST);
+	cast = makeNode(CoerceViaIO);
+	cast->arg = string;
+	cast->resulttype = c->consttype;
+	cast->coerceformat = COERCE_EXPLICIT_CAST;
+	cast->location = -1;
+	return (Node *) cast;
+}
+
 /* 'query' is the one that the node belongs to, or NULL. */
 static Node *
 spell_out(Node *node, void *query)
@@ -211,6 +245,8 @@ spell_out(Node *node, void *query)
 	if (IsA(node, Query))
 		return (Node *) query_tree_mutator((Query *) node, spell_out, node, 0);
 	node = expression_tree_mutator(node, spell_out, query);
+	if (IsA(node, Const))
+		return spell_constant((Const *) node);
 	if (query != NULL && groups_by_comparison(query))
 		return node;
 	if (IsA(node, DistinctExpr))

@@ -79,10 +79,10 @@
 #include "tables/origin_only.h"
 #include "tables/stored_tree.h"
 #include "tables/table.h"
+#include "values/exact_text.h"
 #include "values/normal_value.h"
 #include "values/portable.h"
 #include "values/value_check.h"
-#include "values/value_text.h"
 
 void
 paxos_deparse_options(StringInfo out, List *options, bool values)
@@ -429,7 +429,7 @@ value_now(Relation rel, AttrNumber attnum, Node *expr)
 		return pstrdup("NULL");
 	paxos_normalize_computed(att, &value);
 	nest_level = paxos_deparse_begin();
-	text = paxos_fixed_text(att->atttypid, value);
+	text = paxos_exact_text(att->atttypid, value);
 	if (att->atttypid == REGCONFIGOID)
 		(void) paxos_value_check_sent(att->atttypid, att->atttypmod, value, text);
 	text = quote_literal_cstr(text);

@@ -36,7 +36,7 @@ my $too_deep = qr/nested too deeply for a consensus table/;
 
 # ---- values that are stored ----
 
-$n->sql('CREATE TABLE stored (id int PRIMARY KEY, b jsonb, j json, a jsonb[], q tsquery, p jsonpath) USING paxos');
+$n->sql('CREATE TABLE stored (id int PRIMARY KEY, b jsonb, j json, a jsonb[], p jsonpath) USING paxos; CREATE TABLE search (id int PRIMARY KEY, q tsquery) USING paxos');
 $n->sql('INSERT INTO stored (id, b) VALUES (1, ' . nested(1000) . '::jsonb)');
 $n->sql(q{UPDATE stored SET j = to_json(repeat('"[', 5000)) WHERE id = 1});
 my %value = (
@@ -49,7 +49,7 @@ for my $column (sort keys %value)
 	$n->fails("UPDATE stored SET $column = $value{$column} WHERE id = 1", '54001', $too_deep, "column $column, single-row statement");
 	$n->fails("UPDATE stored SET $column = $value{$column}", '54001', $too_deep, "column $column, write set");
 }
-$n->fails(q{UPDATE stored SET q = (repeat('a | ', 1001) || 'a')::tsquery WHERE id = 1}, '54001', $too_deep, 'a tsquery');
+$n->fails(q{INSERT INTO search VALUES (1, (repeat('a | ', 1001) || 'a')::tsquery)}, '54001', $too_deep, 'a tsquery');
 $n->fails(upsert('stored', "'b', $value{b}"), '54001', $too_deep, 'paxos_upsert()');
 $n->fails(q{UPDATE stored SET b = jsonb_set('{"a": 1}', '{a}', b) WHERE id = 1}, '54001', $too_deep, 'a value that grows at its slot');
 $n->fails("SET max_stack_depth = '7MB'; UPDATE stored SET b = " . nested(25_000) . '::jsonb',

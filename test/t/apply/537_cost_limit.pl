@@ -6,7 +6,7 @@ use Test::More;
 
 my $c = PaxosCluster->new(nodes => 1);
 my ($node) = $c->nodes;
-$node->sql($_) for 'CREATE TABLE t (id int PRIMARY KEY, s text, n numeric, j jsonb, v int, a numeric[], x xml) USING paxos',
+$node->sql($_) for 'CREATE TABLE t (id int PRIMARY KEY, s text, n numeric, j jsonb, v int, a numeric[]) USING paxos',
   q{INSERT INTO t VALUES (1, 'a', 1e131000, '{}', 0, '{1e131000}')}, q{INSERT INTO t VALUES (2, repeat('abcdefgh', 1000000))};
 
 sub guards
@@ -42,7 +42,7 @@ $node->fails(update($expensive{$_}), '0A000', qr/paxos_position/, "... but not $
 is($node->sql("UPDATE t SET v = 7 WHERE id = 1 AND s || $LONG LIKE $LONG || '%' RETURNING v"), 7, 'without a position, the statement is restarted');
 
 unlike($node->sql("EXPLAIN UPDATE t SET v = 1 WHERE id = 1 AND $_"), qr/PaxosKeyed/, "$_ is not sent")
-  for 'sqrt(n) > 0', 'power(n, 2) > 0', q{substring(s FROM '(a*)*b') = ''}, q{j @? '$.**.**'}, 'normalize(s) = s', q{GREATEST(s, 'a') = s}, q{(CASE WHEN v > 0 THEN '$'::jsonpath END) IS NULL}, q{x::text = ''};
+  for 'sqrt(n) > 0', 'power(n, 2) > 0', q{substring(s FROM '(a*)*b') = ''}, q{j @? '$.**.**'}, 'normalize(s) = s', q{GREATEST(s, 'a') = s}, q{(CASE WHEN v > 0 THEN '$'::jsonpath END) IS NULL}, q{s::xml::text = ''};
 
 $node->sql(q{INSERT INTO t (id, s) VALUES (3, '10.1')});
 is($node->sql('UPDATE t SET s = s::cidr::text WHERE id = 3 RETURNING s'), '10.1.0.0/16', 'a cast whose function takes another type');

@@ -14,8 +14,6 @@ my @cases = (
 	[ 'float8', q{'-NaN'}, 'float8send(x)' ],
 	[ 'float4[]', q{ARRAY[1, '-NaN'::float4]}, 'float4send(x[2])' ],
 	[ 'pair', q{ROW(1, '-NaN'::float8)}, 'float8send((x).b)' ],
-	[ 'tsquery', q{'a & (b & c)'}, q{x = '(a & b) & c'} ],
-	[ 'xml', qq{'<?xml version="1.0"?>\n\n<a/>'}, 'length(x::text)' ],
 	[ 'seg', q{'1.2345678'}, 'seg_lower(x)' ],
 	[ 'int8[]', q{('{1,NULL}'::int8[])[1:1]}, q{record_image_eq(ROW(x), ROW('{1}'::int8[]))} ]);
 for my $case (@cases)
@@ -38,10 +36,10 @@ END
 $n1->sql('CREATE TABLE v (x int2vector); INSERT INTO v VALUES (ARRAY[1, 2]::int2vector)');
 $c->same_everywhere('SELECT x[1] FROM v', 'so is the lower bound of a vector');
 
-$n1->sql('CREATE TABLE q (x tsquery UNIQUE)');
-$n1->fails("COPY q FROM STDIN;\na & (b & c)\n(a & b) & c\n\\.\n", '23505', qr/duplicate key/, 'an index sees the normalized value');
-$n1->sql(q{CREATE TABLE source (x tsquery GENERATED ALWAYS AS ('a & (b & c)') STORED) USING heap; INSERT INTO source DEFAULT VALUES});
-$n1->fails(q{INSERT INTO q VALUES ('a & b & c'); INSERT INTO q TABLE source}, '23505', qr/duplicate key/, '... also that of a generated column of another table');
+$n1->sql('CREATE TABLE q (x seg UNIQUE)');
+$n1->fails("COPY q FROM STDIN;\n1.2345678\n1.2345679\n\\.\n", '23505', qr/duplicate key/, 'an index sees the normalized value');
+$n1->sql(q{CREATE TABLE source (x seg GENERATED ALWAYS AS ('1.2345678') STORED) USING heap; INSERT INTO source DEFAULT VALUES});
+$n1->fails(q{INSERT INTO q VALUES ('1.2345679'); INSERT INTO q TABLE source}, '23505', qr/duplicate key/, '... also that of a generated column of another table');
 
 my $SIGN = 'get_byte(float8send(x), 0)';
 $n1->sql("CREATE TABLE f (id int PRIMARY KEY, x float8, sign int GENERATED ALWAYS AS ($SIGN) STORED, y float8 GENERATED ALWAYS AS (-x) STORED)");
@@ -49,18 +47,19 @@ $n1->sql($_) for q{BEGIN; INSERT INTO f VALUES (1, '-NaN'), (2, 'NaN'); COMMIT},
 is($c->same_everywhere("SELECT DISTINCT $SIGN, sign, get_byte(float8send(y), 0) FROM f", 'generated columns'), '127|127|127', '... follow it, on both paths');
 
 # Each of these gives a value that a snapshot could not preserve.
-my $GROUPED = q{('a'::tsquery && 'b & c')};
 $n1->sql($_)
-  for 'CREATE TABLE r (id int PRIMARY KEY, q text, x xml)', qq{INSERT INTO r VALUES (1, 'a & (b & c)', '\n\n\n<a/>')},
-  'ALTER TABLE r ALTER q TYPE tsquery USING q::tsquery', "ALTER TABLE r ADD d tsquery DEFAULT $GROUPED", 'ALTER TABLE r ADD g tsquery GENERATED ALWAYS AS (q && q) STORED',
-  "CREATE TABLE converted (q tsquery CHECK (q = $GROUPED)) USING heap; INSERT INTO converted VALUES ($GROUPED)", 'ALTER TABLE converted SET ACCESS METHOD paxos';
+  for 'CREATE TABLE r (id int PRIMARY KEY, q text, x seg)', q{INSERT INTO r VALUES (1, '1.2345678', '1.2345678')},
+  'ALTER TABLE r ALTER q TYPE seg USING q::seg', q{ALTER TABLE r ADD d seg DEFAULT '1.2345678'::text::seg},
+  q{ALTER TABLE r ADD g seg GENERATED ALWAYS AS (seg_union(q, q)) STORED},
+  q{CREATE TABLE converted (q seg CHECK (seg_lower(q) < 1.234569)) USING heap; INSERT INTO converted VALUES ('1.2345678')}, 'ALTER TABLE converted SET ACCESS METHOD paxos';
+my $NORMAL = 'SELECT DISTINCT seg_lower(unnest(ARRAY[q, d, g, x])) FROM r';
+is($c->same_everywhere($NORMAL, 'DDL and the fast path'), '1.23457', '... normalize, too');
 PaxosSchema::resync($c, $n2);
-is($c->same_everywhere('SELECT q = q::text::tsquery, d = d::text::tsquery, g = g::text::tsquery, x::text FROM r', 'DDL and the fast path'), 't|t|t|<a/>', '... normalize, too');
+is($n2->sql($NORMAL), '1.23457', '... as a snapshot does');
 
 $n1->sql($_) for "CREATE TABLE checked (x float8 CHECK ($SIGN = 255))", "CREATE TABLE tree (x float8) PARTITION BY LIST (($SIGN))",
-  'CREATE TABLE negative PARTITION OF tree FOR VALUES IN (255)', 'CREATE TABLE documents (x xml)';
+  'CREATE TABLE negative PARTITION OF tree FOR VALUES IN (255)';
 $n1->fails("INSERT INTO $_ VALUES ('-NaN')", '23514', qr/violates/, "the constraint of $_ sees it") for qw(checked tree);
-$n1->fails(q{INSERT INTO documents VALUES ((repeat(E'\n', 200) || '<a/>')::xml)}, '22000', qr/changes each time/, 'a value that keeps changing is rejected');
 
 $n1->sql($_) for 'CREATE ROLE guest LOGIN', q{CREATE DOMAIN low AS seg CHECK (seg_upper(VALUE) < 100 AND now() > 'epoch')},
   'CREATE TABLE guarded (id int, s seg, l low, free seg) PARTITION BY LIST (id)', 'CREATE TABLE leaf PARTITION OF guarded DEFAULT', 'GRANT ALL ON guarded TO guest',
@@ -108,9 +107,6 @@ is($c->same_everywhere(q{SELECT x = '{}' FROM arrays}, 'an empty array'), 't', '
 $n1->sql($_) for 'ALTER TABLE arrays ENABLE ROW LEVEL SECURITY', q{CREATE POLICY p ON arrays USING (x <> '{}')}, 'GRANT ALL ON arrays TO guest';
 $n1->fails("INSERT INTO arrays VALUES ($EMPTY)", '22000', qr/policy depends on it/, '... which a policy can see', user => 'guest');
 is($n1->try(q{INSERT INTO arrays VALUES ('{1, NULL}'); UPDATE arrays SET x[2] = 2}, user => 'guest')->{err}, '', '... unlike an unused null bitmap');
-
-$n1->sql($_) for q{CREATE DOMAIN not_bare AS xml CHECK (VALUE::text <> '<a/>')}, 'CREATE TABLE keyed (id int PRIMARY KEY, x not_bare)';
-$n1->fails(qq{INSERT INTO keyed VALUES (1, '\n\n\n\n<a/>')}, '23514', qr/not_bare/, 'the fast path checks a domain again');
 
 # Reading a value back must not evaluate a constraint that only sessions may.
 $n1->sql($_) for q{CREATE DOMAIN in_session AS tsquery CHECK (current_setting('application_name') = 'psql')},

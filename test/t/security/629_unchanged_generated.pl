@@ -17,18 +17,18 @@ my %tables = (keyed => 'PRIMARY KEY)', keyless => ')', partitioned => 'PRIMARY K
 for my $t (sort keys %tables)
 {
 	$n->sql(<<"SQL");
-CREATE TABLE $t (p int REFERENCES parent ON DELETE SET NULL, pin text, v xml,
-	of_pin text GENERATED ALWAYS AS (seen(pin)) STORED, of_v text GENERATED ALWAYS AS (v::text) STORED, id int $tables{$t};
+CREATE TABLE $t (p int REFERENCES parent ON DELETE SET NULL, pin text, v float8,
+	of_pin text GENERATED ALWAYS AS (seen(pin)) STORED, of_v int GENERATED ALWAYS AS (get_byte(float8send(v), 0)) STORED, id int $tables{$t};
 GRANT SELECT (id, of_v), UPDATE (v, pin) ON $t TO app;
 SQL
 	$n->sql("CREATE TABLE part PARTITION OF $t DEFAULT") if $t eq 'partitioned';
 	$n->sql("INSERT INTO $t (id, p, pin) VALUES (1, 1, 'secret')");
 	for my $level ('READ COMMITTED', 'SERIALIZABLE')
 	{
-		is($n->try("BEGIN ISOLATION LEVEL $level; UPDATE $t SET v = '<a/>'; COMMIT", user => 'app')->{err}, '', "$t, $level: no other column is computed");
+		is($n->try("BEGIN ISOLATION LEVEL $level; UPDATE $t SET v = 1; COMMIT", user => 'app')->{err}, '', "$t, $level: no other column is computed");
 	}
-	is($n->try(qq{UPDATE $t SET v = '<?xml version="1.0"?><b/>'}, user => 'app')->{err}, '', "$t: nor if the value is normalized");
-	is($n->sql("SELECT of_pin, of_v FROM $t"), 'secret|<b/>', "$t: both have their values");
+	is($n->try(qq{UPDATE $t SET v = '-NaN'}, user => 'app')->{err}, '', "$t: nor if the value is normalized");
+	is($n->sql("SELECT of_pin, of_v FROM $t"), 'secret|127', "$t: both have their values");
 	like($n->try("UPDATE $t SET pin = 'new'", user => 'app')->{err}, qr/saw new/, "$t: the column of an updated one is computed");
 }
 is($n->try('DELETE FROM parent', user => 'app')->{err}, '', "a foreign key's action, which runs as the owner, computes none");
@@ -41,7 +41,7 @@ CREATE TABLE other_part PARTITION OF partitioned FOR VALUES IN (2);
 SQL
 my $holder = $n->session;
 my $writer = $n->session(user => 'app');
-$writer->query(q{PREPARE change AS UPDATE partitioned SET v = '<c/>' WHERE id = waits(); EXECUTE change});
+$writer->query(q{PREPARE change AS UPDATE partitioned SET v = 3 WHERE id = waits(); EXECUTE change});
 $holder->query('SET paxos.advisory_locks = local; SELECT pg_advisory_lock(1)');
 $writer->ask('EXECUTE change');
 $n->poll_sql("SELECT wait_event = 'advisory' FROM pg_stat_activity WHERE pid = $writer->{pid}");

@@ -12,7 +12,7 @@ CREATE TABLE generated (n int, doc xml, g text GENERATED ALWAYS AS ((xpath('/a',
 CREATE TABLE indexed (n int PRIMARY KEY, doc xml);
 CREATE UNIQUE INDEX ON indexed (((xpath('/a', doc))[1]::text));
 CREATE SCHEMA closed;
-CREATE TABLE parent (n int, doc xml CHECK (length(doc::text) > 10), pin text) PARTITION BY LIST (n);
+CREATE TABLE parent (n int, doc float8 CHECK (get_byte(float8send(doc), 0) > 127), pin text) PARTITION BY LIST (n);
 CREATE TABLE closed.part PARTITION OF parent DEFAULT;
 INSERT INTO parent VALUES (1, NULL, 'secret');
 GRANT UPDATE (n, doc), DELETE ON generated, indexed, parent TO app;
@@ -22,7 +22,7 @@ like($n->try(qq{INSERT INTO $_ SELECT 1, '<a xmlns="secret"/>'})->{err}, qr/WARN
 is($n->try("BEGIN; $_; ROLLBACK", user => 'app')->{err}, '', "$_: no warning")
   for 'UPDATE generated SET n = 2', 'UPDATE indexed SET doc = NULL', 'DELETE FROM indexed';
 
-my $result = $n->try(q{UPDATE parent SET doc = '<?xml version="1.0"?><a/>'}, user => 'app');
+my $result = $n->try(q{UPDATE parent SET doc = '-NaN'}, user => 'app');
 is($result->{sqlstate}, '23514', 'a normalized value can violate a constraint');
 unlike($result->{err}, qr/secret/, 'the error does not show the row');
 

@@ -42,6 +42,9 @@ sub waits_with_manager
 }
 
 upgrade($_) for $first, $second;
+$first->sql(q{CREATE TABLE doc (k int PRIMARY KEY, x xml) USING paxos; INSERT INTO doc VALUES (1, '<?xml version="1.0"?><a/>')});
+$old->sql('UPDATE doc SET k = 2');
+$c->same_everywhere('SELECT x::text FROM doc', 'no node keeps more of an xml value than a member of 1.4 passes on');
 is(waits_with_manager($first, $second), $CALLS, 'beside a member of 1.4, every call asks the manager');
 is(waits_with_manager($old, $second), $CALLS, 'also if that member is the manager');
 upgrade($old);
