@@ -161,7 +161,7 @@ rel_info(Relation rel)
 	info->owner = rel->rd_rel->relowner;
 	info->natts = desc->natts;
 	info->has_domain = false;
-	info->has_brin = paxos_has_brin_index(rel);
+	info->has_limited_index = paxos_has_limited_index(rel);
 	info->columns = palloc0(sizeof(PaxosColumnInfo) * Max(desc->natts, 1));
 	for (int i = 0; i < desc->natts; i++)
 	{

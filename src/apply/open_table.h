@@ -92,7 +92,7 @@ typedef struct PaxosRelInfo
 	uint64 serial;     /* another one each time it is built */
 	Oid owner;
 	bool has_domain;
-	bool has_brin;
+	bool has_limited_index;
 	int natts;
 	PaxosColumnInfo *columns;
 	Oid pk_index;

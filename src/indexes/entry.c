@@ -17,8 +17,9 @@
  *
  * GIN extracts its keys itself.  They are compressed with pglz (replicated/stored_form.c), unless they have the column's type.
  *
- * A BRIN index can take a row on one node and refuse it on another (indexes/brin_summary.c).  Its entries are checked wherever
- * a row or an index can still be rejected for all nodes.  Snapshots and maintenance take the rows as they are.
+ * A BRIN, GiST or SP-GiST index can take a row on one node and refuse it on another (indexes/brin_summary.c, spatial_key.c).
+ * Its entries are checked wherever a row or an index can still be rejected for all nodes.  Snapshots and maintenance take
+ * the rows as they are.
  *
  * State: the insert functions that have been replaced.
  */
@@ -59,6 +60,7 @@
 #include "base/version.h"
 #include "indexes/brin_summary.h"
 #include "indexes/entry.h"
+#include "indexes/spatial_key.h"
 #include "replicated/stored_form.h"
 #include "row_locks/access_method.h"
 #include "tables/composite.h"
@@ -210,6 +212,24 @@ applies_command_of_1_4(void)
 		   paxos_execution.version >= PAXOS_VERSION_1_4;
 }
 
+/* Commands of earlier versions must keep their results. */
+static bool
+has_limits(Relation index)
+{
+	return paxos_brin_can_overflow(index) || ((!paxos_applying || !index->rd_index->indisvalid ||
+											   paxos_execution.version >= PAXOS_VERSION_1_5) &&
+											  paxos_spatial_has_limits(index));
+}
+
+static void
+check_limits(Relation index, const Datum *values, const bool *isnull)
+{
+	if (index->rd_rel->relam == BRIN_AM_OID)
+		paxos_brin_check_entry(index, values, isnull);
+	else
+		paxos_spatial_check_entry(index, values, isnull);
+}
+
 /* A pending index is not valid.  It must prove that CREATE INDEX would succeed (apply/pending_rows.c). */
 static bool
 can_reject_build(Relation index)
@@ -228,8 +248,8 @@ build_entry(Relation index, ItemPointer tid, Datum *values, bool *isnull, bool a
 	Entry e = {build->table, index, build->expressions, values, isnull};
 
 	values = begin_entry(&e);
-	if (alive && can_reject_build(index) && paxos_brin_can_overflow(index))
-		paxos_brin_check_entry(index, values, isnull);
+	if (alive && can_reject_build(index) && has_limits(index))
+		check_limits(index, values, isnull);
 	paxos_among_neighbors = combines_keys(index);
 	build->callback(index, tid, values, isnull, alive, build->state);
 	paxos_among_neighbors = false;
@@ -282,17 +302,16 @@ insert_entry(Relation index, Datum *values, bool *isnull, ItemPointer tid, Relat
 			 IndexUniqueCheck check, bool unchanged, IndexInfo *info)
 {
 	Entry e = {table, index, info->ii_Expressions, values, isnull};
-	bool can_overflow = paxos_brin_can_overflow(index);
 	bool is_unique;
 
 	values = begin_entry(&e);
 	if (paxos_applying && paxos_kind_is_keyed(paxos_execution.inside) &&
 		index->rd_rel->relam == GIST_AM_OID)
 		check_gist_key(index, values, isnull);
-	if (can_overflow && (!paxos_applying || !index->rd_index->indisvalid))
-		paxos_brin_check_entry(index, values, isnull);
+	if ((!paxos_applying || !index->rd_index->indisvalid) && has_limits(index))
+		check_limits(index, values, isnull);
 	paxos_among_neighbors = combines_keys(index);
-	if (can_overflow && applies_command_of_1_4())
+	if (applies_command_of_1_4() && paxos_brin_can_overflow(index))
 		paxos_brin_make_room(index, values, isnull, tid);
 	is_unique =
 		replaced_of(index)->insert(index, values, isnull, tid, table, check, unchanged, info);
@@ -340,7 +359,7 @@ prepare_indexes(Relation rel)
 /* ---- rows that get no entry at this moment ---- */
 
 bool
-paxos_has_brin_index(Relation table)
+paxos_has_limited_index(Relation table)
 {
 	List *indexes = RelationGetIndexList(table);
 	bool found = false;
@@ -349,10 +368,12 @@ paxos_has_brin_index(Relation table)
 	foreach (lc, indexes)
 	{
 		HeapTuple index = SearchSysCache1(RELOID, ObjectIdGetDatum(lfirst_oid(lc)));
+		Oid method;
 
 		if (!HeapTupleIsValid(index))
 			continue;
-		found |= ((Form_pg_class) GETSTRUCT(index))->relam == BRIN_AM_OID;
+		method = ((Form_pg_class) GETSTRUCT(index))->relam;
+		found |= method == BRIN_AM_OID || method == GIST_AM_OID || method == SPGIST_AM_OID;
 		ReleaseSysCache(index);
 	}
 	list_free(indexes);
@@ -373,14 +394,14 @@ paxos_index_entry_check_row(const ResultRelInfo *table, TupleTableSlot *row, ESt
 		bool isnull[INDEX_MAX_KEYS];
 		Entry e = {table->ri_RelationDesc, index, info->ii_Expressions, values, isnull};
 
-		if (!paxos_brin_can_overflow(index))
+		if (!has_limits(index))
 			continue;
 		if (info->ii_PredicateState == NULL)
 			info->ii_PredicateState = ExecPrepareQual(info->ii_Predicate, estate);
 		if (!ExecQual(info->ii_PredicateState, econtext))
 			continue;
 		FormIndexDatum(info, row, estate, values, isnull);
-		paxos_brin_check_entry(index, begin_entry(&e), isnull);
+		check_limits(index, begin_entry(&e), isnull);
 		end_entry(&e);
 	}
 }
@@ -416,7 +437,7 @@ paxos_index_entry_check_table(Oid relid)
 {
 	Relation table = table_open(relid, AccessShareLock);
 
-	if (RELKIND_HAS_TABLE_AM(table->rd_rel->relkind) && paxos_has_brin_index(table))
+	if (RELKIND_HAS_TABLE_AM(table->rd_rel->relkind) && paxos_has_limited_index(table))
 	{
 		int nest_level = NewGUCNestLevel();
 		Oid caller;

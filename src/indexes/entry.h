@@ -14,9 +14,10 @@
 /* Call this for an open index of a consensus table.  It is enough to have it open when a row is stored. */
 extern void paxos_index_entry_prepare(Relation index);
 
-extern bool paxos_has_brin_index(Relation table);
+/* Has it a BRIN, GiST or SP-GiST index? */
+extern bool paxos_has_limited_index(Relation table);
 
-/* Raises 54000 if the row is too long for one of the open BRIN indexes (indexes/brin_summary.c). */
+/* Raises 54000 if the row exceeds the limits of such an index, among those that are open. */
 extern void paxos_index_entry_check_row(const ResultRelInfo *table, TupleTableSlot *row,
 										EState *estate);
 

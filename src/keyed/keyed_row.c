@@ -313,7 +313,7 @@ record_change(PaxosApplyTable *t, TupleTableSlot *old, TupleTableSlot *new)
 static void
 check_index_entries(PaxosApply *apply, PaxosApplyTable *t, TupleTableSlot *row)
 {
-	if (!t->info->has_brin || apply->version < PAXOS_VERSION_1_4)
+	if (!t->info->has_limited_index || apply->version < PAXOS_VERSION_1_4)
 		return;
 	paxos_apply_open_indexes(apply, t);
 	paxos_index_entry_check_row(t->result, row, apply->estate);

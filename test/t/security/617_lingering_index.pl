@@ -88,8 +88,16 @@ unlike($session->query('ALTER TABLE o ADD CONSTRAINT i_ccnew UNIQUE USING INDEX 
 agree('also on its node');
 $reader->end;
 
-# Whether a key overflows in a GiST index depends on the inner pages, which a rollback does not undo.
-$session->query(q{CREATE TABLE b (id int PRIMARY KEY, p point); INSERT INTO b SELECT -i, point(i, i) FROM generate_series(1, 500) i; CREATE INDEX ON b USING gist (p)});
+# Whether a key overflows in a GiST index depends on the inner pages, which a rollback does not undo.  The limits of this
+# operator class are not known.
+$n1->sql(<<'SQL');
+CREATE DOMAIN any_box AS box;
+CREATE OPERATOR CLASS any_point FOR TYPE point USING gist AS STORAGE any_box,
+	FUNCTION 1 gist_point_consistent(internal, point, smallint, oid, internal), FUNCTION 2 gist_box_union(internal, internal),
+	FUNCTION 3 gist_point_compress(internal), FUNCTION 5 gist_box_penalty(internal, internal, internal),
+	FUNCTION 6 gist_box_picksplit(internal, internal), FUNCTION 7 gist_box_same(box, box, internal), FUNCTION 11 gist_point_sortsupport(internal)
+SQL
+$session->query(q{CREATE TABLE b (id int PRIMARY KEY, p point); INSERT INTO b SELECT -i, point(i, i) FROM generate_series(1, 500) i; CREATE INDEX ON b USING gist (p any_point)});
 $c->await_equal;
 $other->query(q{BEGIN; INSERT INTO b VALUES (9, '(1e200,0)'); ROLLBACK});
 my $before = $n2->log_size;
@@ -112,7 +120,7 @@ $n1->sql($_) for 'CREATE TABLE points (id int PRIMARY KEY, p point)', q{INSERT I
   'INSERT INTO points SELECT i, point(1e100 * i, 0) FROM generate_series(3, 2000) i', q{INSERT INTO points VALUES (2, '(1.7e308,0)')};
 $n2->sql_after_barrier('CLUSTER points USING points_pkey');
 $log = $n2->log_size;
-$n1->sql('CREATE INDEX ON points USING gist (p)');
+$n1->sql('CREATE INDEX ON points USING gist (p any_point)');
 ok(PaxosCluster::poll('a result', sub { $n2->log_since($log) =~ /overflow|differs/ }) && $n2->log_since($log) !~ /differs/, 'an overflow on one node is no result');
 $n1->sql('DROP TABLE points');
 PaxosSchema::resync($c, $n2);
