@@ -186,28 +186,36 @@ apply_all_steps(PaxosWriteSet *set, px_slot slot, px_node origin, const uint64 *
 	paxos_execution.outcome->ends_transaction = true;
 }
 
-static void
-apply_changes(PaxosWriteSet *set, px_slot slot, px_node origin, const uint64 *changed, int n)
+/* In change feeds (feed/record.c). */
+static bool
+lists_rows(const PaxosWriteSet *set, int version)
 {
-	if (PaxosSetDefines(set))
-	{
+	return !PaxosSetDefines(set) || version >= PAXOS_VERSION_1_5;
+}
+
+static void
+apply_changes(PaxosWriteSet *set, int version, px_slot slot, px_node origin, const uint64 *changed,
+			  int n)
+{
+	if (!lists_rows(set, version))
 		paxos_change_begin(0, 0);
+	if (PaxosSetDefines(set))
 		apply_all_steps(set, slot, origin, changed, n);
-	}
 	apply_rows(set, slot, origin, changed, n);
 }
 
 void
-paxos_execute_set_early(PaxosWriteSet *set, px_node origin, const uint64 *changed, int n)
+paxos_execute_set_early(PaxosWriteSet *set, int version, px_node origin, const uint64 *changed,
+						int n)
 {
 	paxos_execution.inside = PAXOS_COMMAND_SET;
 	paxos_execution.version = PAXOS_VERSION_1_2;
 	paxos_change_begin_here();
-	apply_changes(set, PAXOS_OPEN_SLOT, origin, changed, n);
+	apply_changes(set, version, PAXOS_OPEN_SLOT, origin, changed, n);
 	if (PaxosSetDefines(set))
 	{
 		paxos_change_begin_here();
-		paxos_change_set_defines(set);
+		paxos_change_set_defines(set, lists_rows(set, version));
 	}
 }
 
@@ -301,18 +309,18 @@ paxos_execute_certified_set(PaxosWriteSet *set, px_slot slot, px_node origin)
 {
 	PaxosReplicated *working = paxos_execution.working;
 	PaxosOutcome *outcome = paxos_execution.outcome;
+	int version = paxos_execution.version;
 	uint64 *changed;
 	int n;
 
 	changed = paxos_window_keys_of_set(set, &n);
 	if (origin != PAXOS_NO_ORIGIN)
 		paxos_rotation_won(origin, changed, n, working->log_time_us);
-	apply_changes(set, slot, origin, changed, n);
-	if (PaxosSetDefines(set))
-	{
+	apply_changes(set, version, slot, origin, changed, n);
+	if (!lists_rows(set, version))
 		paxos_change_begin(paxos_execution_position(slot, 0), working->log_time_us);
-		paxos_change_set_defines(set);
-	}
+	if (PaxosSetDefines(set))
+		paxos_change_set_defines(set, lists_rows(set, version));
 	PAXOS_EACH_FEATURE (f, at_slot)
 		f->at_slot(working, origin, set, slot, false);
 	paxos_request_remember_set(set, slot, working->log_time_us, &working->requests);

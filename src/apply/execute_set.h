@@ -27,8 +27,8 @@ extern void paxos_execute_certified_set(PaxosWriteSet *set, px_slot slot, px_nod
  * In a parallel apply worker: makes the changes of a set whose slot is not known yet, and leaves them as the origin's
  * transaction has them before its turn.
  */
-extern void paxos_execute_set_early(PaxosWriteSet *set, px_node origin, const uint64 *changed,
-									int n);
+extern void paxos_execute_set_early(PaxosWriteSet *set, int version, px_node origin,
+									const uint64 *changed, int n);
 
 /*
  * After an error in this slot: has a write set met a missing privilege, for the first time?  The slot is then worth

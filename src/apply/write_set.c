@@ -549,7 +549,7 @@ first_pass(Work *w, const PaxosWriteSet *body)
 			note(w, NOTHING, NULL);
 			continue;
 		}
-		if (t->info->recorded)
+		if (t->info->recorded && (body->tables[row->table].hold & PAXOS_TABLE_REWRITTEN) == 0)
 			record_row(t, row, found);
 		note(w, begin_change(w, t, row, found), t->found);
 	}

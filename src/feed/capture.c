@@ -8,19 +8,27 @@
  * snapshot that sees nothing of this transaction shows it.  Nobody has changed it since: the
  * transaction has it locked.
  *
+ * After DDL, the old version is that of the end of the last step, so the snapshot sees the commands before that.  But a function
+ * can run DDL while a statement goes on.  What that statement changes afterwards is *late*: it has the earlier command ID, and
+ * belongs to the next step all the same.  Such versions are noted when they are made or removed.
+ *
  * A set names a row twice if its key was written in two ways (1.0 and 1.00), or if it was changed
  * again when the set was too large for memory.  Applying that does no harm, recording it would.  So it
  * is left out of the set, and the others need not look.  A row is known by its place, a bit for each.
  *
- * State: of one set while it is put together.
+ * State: of one set or step while it is put together; the late versions, for the transaction.
  */
 #include "postgres.h"
 
 #include "access/htup_details.h"
 #include "storage/itemptr.h"
+#include "storage/proc.h"
 #include "utils/hsearch.h"
+#include "utils/memutils.h"
+#include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "base/compat.h"
 #include "base/secret_hash.h"
 #include "core/px_table.h"
 #include "feed/capture.h"
@@ -28,6 +36,7 @@
 #include "feed/record.h"
 #include "tables/recorded.h"
 #include "tables/table.h"
+#include "writeset/capture.h"
 
 typedef struct PlaceKey
 {
@@ -47,19 +56,96 @@ struct PaxosRecording
 	HTAB *places; /* with rows that have been met */
 };
 
+typedef struct LateVersion
+{
+	PlaceKey page;
+	OffsetNumber offset;
+	uint16 is_removed;
+	int n_steps; /* of the transaction at that time */
+} LateVersion;
+
+static struct
+{
+	LocalTransactionId of;
+	HTAB *versions;
+	List *commands; /* that have removed one */
+} late;
+
+static bool
+is_recorded(int64 table_id)
+{
+	Oid relid = paxos_table_relid(table_id);
+
+	return OidIsValid(relid) && paxos_is_recorded(relid);
+}
+
 static bool
 any_recorded(const PaxosWriteSet *set)
 {
 	for (int i = 0; i < set->n_tables; i++)
 	{
-		Oid relid = (set->tables[i].hold & ~PAXOS_TABLE_ONLY_READ) == 0
-						? InvalidOid
-						: paxos_table_relid(set->tables[i].table_id);
-
-		if (OidIsValid(relid) && paxos_is_recorded(relid))
+		if ((set->tables[i].hold & ~PAXOS_TABLE_ONLY_READ) != 0 &&
+			is_recorded(set->tables[i].table_id))
 			return true;
 	}
 	return false;
+}
+
+bool
+paxos_recording_is_needed(void)
+{
+	const PaxosCapture *set = paxos_capture_current();
+
+	for (int i = 0; i < set->n_tables; i++)
+	{
+		if (is_recorded(set->tables[i].table_id))
+			return true;
+	}
+	return false;
+}
+
+/* Returns whether it had been noted. */
+static bool
+search_late(Oid relid, ItemPointerData tid, bool is_removed, HASHACTION action)
+{
+	LateVersion version = {{relid, ItemPointerGetBlockNumber(&tid)},
+						   ItemPointerGetOffsetNumber(&tid),
+						   is_removed,
+						   paxos_capture_current()->n_steps};
+	bool found = false;
+
+	if (late.of == PaxosMyTransaction())
+		(void) hash_search(late.versions, &version, action, &found);
+	return found;
+}
+
+void
+paxos_recording_note(Relation rel, CommandId command, ItemPointer before, TupleTableSlot *after)
+{
+	const PaxosCapture *set = paxos_capture_current();
+	HASHCTL ctl = {.keysize = sizeof(LateVersion),
+				   .entrysize = sizeof(LateVersion),
+				   .hcxt = TopTransactionContext};
+	MemoryContext caller;
+
+	if (set == NULL || set->n_steps == 0 || command >= paxos_capture_last_step(set).command ||
+		!paxos_is_recorded(RelationGetRelid(rel)))
+		return;
+	if (late.of != PaxosMyTransaction())
+	{
+		late.versions =
+			hash_create("paxos late versions", 64, &ctl, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
+		late.commands = NIL;
+		late.of = PaxosMyTransaction();
+	}
+	if (after != NULL)
+		(void) search_late(RelationGetRelid(rel), after->tts_tid, false, HASH_ENTER);
+	if (before == NULL)
+		return;
+	(void) search_late(RelationGetRelid(rel), *before, true, HASH_ENTER);
+	caller = MemoryContextSwitchTo(TopTransactionContext);
+	late.commands = list_append_unique_int(late.commands, (int) command);
+	MemoryContextSwitchTo(caller);
 }
 
 PaxosRecording *
@@ -70,12 +156,11 @@ paxos_recording_begin(const PaxosWriteSet *set)
 		.keysize = sizeof(PlaceKey), .entrysize = sizeof(Place), .hash = paxos_secret_hash};
 
 	paxos_change_begin_here();
-	if (PaxosSetDefines(set) || !any_recorded(set))
+	if (!any_recorded(set))
 		return NULL;
 	paxos_change_truncates(set);
 	recording = palloc(sizeof(PaxosRecording));
 	recording->before = RegisterSnapshot(GetLatestSnapshot());
-	recording->before->curcid = FirstCommandId; /* a copy of our own */
 	ctl.hcxt = CurrentMemoryContext;
 	recording->places =
 		hash_create("paxos recorded rows", 64, &ctl, HASH_ELEM | HASH_FUNCTION | HASH_CONTEXT);
@@ -92,10 +177,24 @@ paxos_recording_end(PaxosRecording *recording)
 	pfree(recording);
 }
 
+/* The snapshot is a copy of our own.  A version that was removed late is visible to the command that did so. */
 Snapshot
-paxos_recording_before(const PaxosRecording *recording)
+paxos_recording_before(PaxosRecording *recording, int attempt)
 {
+	if (attempt == 0)
+		recording->before->curcid = paxos_capture_last_step(paxos_capture_current()).command;
+	else if (late.of == PaxosMyTransaction() && attempt <= list_length(late.commands))
+		recording->before->curcid = (CommandId) list_nth_int(late.commands, attempt - 1);
+	else
+		return NULL;
 	return recording->before;
+}
+
+bool
+paxos_recording_was(int attempt, const TupleTableSlot *row)
+{
+	return !search_late(row->tts_tableOid, row->tts_tid, false, HASH_FIND) &&
+		   (attempt == 0 || search_late(row->tts_tableOid, row->tts_tid, true, HASH_FIND));
 }
 
 static bool
@@ -130,7 +229,7 @@ void
 paxos_recording_put(PaxosPartRows *rows)
 {
 	if (PaxosSetDefines(&rows->body))
-		paxos_change_set_defines(&rows->body);
+		paxos_change_set_defines(&rows->body, true);
 }
 
 void

@@ -16,8 +16,9 @@
  * transaction has changed, how it was before the transaction and how the transaction left it, in the
  * order of the write set.
  *
- * A transaction that changes definitions is another matter.  Its rows may have been of other columns
- * half way, so of its tables nothing is said but that they have changed.
+ * A transaction with DDL is recorded so for each of its steps, with the columns that the table had then.  The rows
+ * that ALTER TABLE stores again are left out; that the table was altered is said once, at the end.  A set from before
+ * version 1.5 does not always tell those rows from others, so of its tables nothing is said but that they have changed.
  *
  * What readers rely on:
  * - No change is missed at the start.  paxos_record_changes() counts as DDL.  It aborts local transactions that have
@@ -87,9 +88,12 @@ void
 paxos_change_begin_here(void)
 {
 	uint64 xid = U64FromFullTransactionId(GetTopFullTransactionId());
+	int64 own = -(int64) ((uint64) paxos_shared->node_id << XID_BITS |
+						  (xid & ((UINT64CONST(1) << XID_BITS) - 1)));
 
-	at = -(int64) ((uint64) paxos_shared->node_id << XID_BITS |
-				   (xid & ((UINT64CONST(1) << XID_BITS) - 1)));
+	if (at == own)
+		return; /* an earlier step has begun */
+	at = own;
 	log_time = 0;
 	number = 0;
 	n_changed = 0;
@@ -213,7 +217,8 @@ paxos_change_truncates(const PaxosWriteSet *set)
 {
 	for (int i = 0; i < set->n_tables; i++)
 	{
-		if ((set->tables[i].hold & PAXOS_TABLE_TRUNCATED) != 0)
+		if ((set->tables[i].hold & (PAXOS_TABLE_TRUNCATED | PAXOS_TABLE_REWRITTEN)) ==
+			PAXOS_TABLE_TRUNCATED)
 			paxos_change_note(set->tables[i].table_id, PAXOS_CHANGE_TRUNCATE);
 	}
 }
@@ -235,21 +240,31 @@ paxos_change_defines(const PaxosDdlOp *op)
 
 /* Definitions that came in parts before have their tables among the set's. */
 void
-paxos_change_set_defines(const PaxosWriteSet *set)
+paxos_change_set_defines(const PaxosWriteSet *set, bool rows_listed)
 {
 	List *tables = NIL;
 	ListCell *lc;
 
 	for (int i = 0; i < set->n_tables; i++)
 	{
-		if ((set->tables[i].hold &
-			 (PAXOS_TABLE_CHANGED | PAXOS_TABLE_TRUNCATED | PAXOS_TABLE_MANY)) != 0)
+		const uint16 taken = PAXOS_TABLE_EXCLUSIVE | PAXOS_TABLE_MANY;
+		uint16 hold = set->tables[i].hold;
+
+		if (rows_listed
+				? set->first_steps > 0 && (hold & taken) == taken
+				: (hold & (PAXOS_TABLE_CHANGED | PAXOS_TABLE_TRUNCATED | PAXOS_TABLE_MANY)) != 0)
 			tables = lappend(tables, &set->tables[i].table_id);
 	}
 	for (int i = 0; i < set->n_steps; i++)
 	{
 		const PaxosDdlOp *op = &set->steps[i].ddl;
+		const PaxosWriteSet *rows = &set->steps[i].rows;
 
+		for (int j = 0; !set->steps[i].defines && j < rows->n_tables; j++)
+		{
+			if ((rows->tables[j].hold & PAXOS_TABLE_REWRITTEN) != 0)
+				tables = lappend(tables, &rows->tables[j].table_id);
+		}
 		for (int j = 0; set->steps[i].defines && changes_rows(op) && j < op->n_tables; j++)
 			tables = lappend(tables, &op->table_ids[j]);
 	}

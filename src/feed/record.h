@@ -50,9 +50,9 @@ extern void paxos_change_row(int64 table_id, TupleTableSlot *old, TupleTableSlot
 extern void paxos_change_note(int64 table_id, char op);
 
 /* Of the tables that are recorded: those that the set truncates; those of a definition; those of a
- * set with definitions, whose rows are not recorded one by one. */
+ * set with definitions, and unless 'rows_listed' also those whose rows it has changed. */
 extern void paxos_change_truncates(const PaxosWriteSet *set);
 extern void paxos_change_defines(const PaxosDdlOp *op);
-extern void paxos_change_set_defines(const PaxosWriteSet *set);
+extern void paxos_change_set_defines(const PaxosWriteSet *set, bool rows_listed);
 
 #endif /* PAXOS_FEED_RECORD_H */

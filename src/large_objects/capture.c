@@ -134,7 +134,7 @@ paxos_large_objects_before_rename(void)
 	Size bytes;
 
 	if (paxos_large_objects_changed() &&
-		paxos_writeset_rows_so_far(paxos_capture_current(), &step.rows, &bytes))
+		paxos_writeset_rows_so_far(paxos_capture_current(), NIL, &step.rows, &bytes))
 		paxos_capture_add_step(&step, bytes);
 }
 

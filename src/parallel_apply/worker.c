@@ -180,6 +180,7 @@ run_transaction(void)
 {
 	PaxosReplicated replicated = job->replicated;
 	PaxosWriteSet set;
+	int version;
 	PaxosTurnTables tables;
 
 	SetCurrentStatementStartTimestamp();
@@ -190,12 +191,12 @@ run_transaction(void)
 	paxos_doomed_register();
 
 	set = paxos_part_read_announcement(&replicated, job->origin, job->announced.set,
-									   job->announced.n_parts);
+									   job->announced.n_parts, &version);
 	paxos_set_index_build(&replicated, job->origin, &set);
 	changed = paxos_window_keys_of_set(&set, &n_changed);
 	replicated.applied = PAXOS_OPEN_SLOT;
 	paxos_execute_begin(&replicated, palloc0(sizeof(PaxosOutcome)), CurrentMemoryContext);
-	paxos_execute_set_early(&set, job->origin, changed, n_changed);
+	paxos_execute_set_early(&set, version, job->origin, changed, n_changed);
 	paxos_execute_end();
 	tables = paxos_turn_open_tables();
 	PAXOS_EACH_FEATURE (f, before_turn)

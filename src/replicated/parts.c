@@ -545,7 +545,8 @@ paxos_part_read(const PaxosReplicated *r, px_node origin, uint64 set, uint32 num
 }
 
 PaxosWriteSet
-paxos_part_read_announcement(const PaxosReplicated *r, px_node origin, uint64 set, uint32 number)
+paxos_part_read_announcement(const PaxosReplicated *r, px_node origin, uint64 set, uint32 number,
+							 int *version)
 {
 	Relation index;
 	Relation parts = open_parts(&index);
@@ -562,6 +563,7 @@ paxos_part_read_announcement(const PaxosReplicated *r, px_node origin, uint64 se
 		command.kind != PAXOS_COMMAND_SET || command.u.set.parts_of != set ||
 		command.u.set.n_parts != number)
 		elog(ERROR, "part %u of a write set is not its announcement", number);
+	*version = command.version;
 	return command.u.set;
 }
 

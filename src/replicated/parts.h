@@ -42,9 +42,9 @@ extern bool paxos_part_complete(const PaxosReplicated *r, px_node origin, uint64
 extern bool paxos_part_read(const PaxosReplicated *r, px_node origin, uint64 set, uint32 number,
 							bool keys, PaxosWriteSet *body);
 
-/* The copy of the set that paxos_part_announce() has sent as the part with this number. */
+/* The copy of the set that paxos_part_announce() has sent as the part with this number, and the version of its format. */
 extern PaxosWriteSet paxos_part_read_announcement(const PaxosReplicated *r, px_node origin,
-												  uint64 set, uint32 number);
+												  uint64 set, uint32 number, int *version);
 
 /* The set has been decided, in this transaction; and in a session's, which has called
  * paxos_part_finish_here(). */

@@ -75,10 +75,10 @@ paxos_reports_row_changes(Relation rel)
 }
 
 static void
-report_change(Relation rel, ItemPointer before, TupleTableSlot *after)
+report_change(Relation rel, CommandId cid, ItemPointer before, TupleTableSlot *after)
 {
 	if (paxos_row_change_hook != NULL)
-		paxos_row_change_hook(rel, before, after);
+		paxos_row_change_hook(rel, cid, before, after);
 }
 
 /* ---- which locks ---- */
@@ -295,7 +295,7 @@ tuple_insert(Relation rel, TupleTableSlot *row, CommandId cid, int options, Bulk
 	paxos_fixed_rows_check(rel, &row, 1, NULL);
 	paxos_row_prepare(rel);
 	heap->tuple_insert(rel, row, cid, options, bulk);
-	report_change(rel, NULL, row);
+	report_change(rel, cid, NULL, row);
 }
 
 static void
@@ -309,11 +309,12 @@ multi_insert(Relation rel, TupleTableSlot **rows, int n, CommandId cid, int opti
 	paxos_row_prepare(rel);
 	heap->multi_insert(rel, rows, n, cid, options, bulk);
 	for (int i = 0; i < n; i++)
-		report_change(rel, NULL, rows[i]);
+		report_change(rel, cid, NULL, rows[i]);
 }
 
 /* If another node inserts the key meanwhile, the insertion into the index fails, and ON CONFLICT starts over. */
 static int speculation_mark = 0;
+static CommandId speculation_cid = InvalidCommandId;
 
 static void
 tuple_insert_speculative(Relation rel, TupleTableSlot *row, CommandId cid, int options,
@@ -325,6 +326,7 @@ tuple_insert_speculative(Relation rel, TupleTableSlot *row, CommandId cid, int o
 	paxos_fixed_rows_check(rel, &row, 1, NULL);
 	paxos_row_prepare(rel);
 	heap->tuple_insert_speculative(rel, row, cid, options, bulk, token);
+	speculation_cid = cid;
 }
 
 static void
@@ -332,7 +334,7 @@ tuple_complete_speculative(Relation rel, TupleTableSlot *row, uint32 token, bool
 {
 	heap->tuple_complete_speculative(rel, row, token, succeeded);
 	if (succeeded)
-		report_change(rel, NULL, row);
+		report_change(rel, speculation_cid, NULL, row);
 	else
 		paxos_row_locks_release_since(speculation_mark);
 }
@@ -412,10 +414,11 @@ index_fetch_tuple(IndexFetchTableData *scan, ItemPointer tid, Snapshot snapshot,
  * After TM_Updated the executor locks the newest version next, so the transaction keeps its place at the row.
  */
 static TM_Result
-finish_change(TM_Result result, int mark, Relation rel, ItemPointer before, TupleTableSlot *after)
+finish_change(TM_Result result, int mark, Relation rel, CommandId cid, ItemPointer before,
+			  TupleTableSlot *after)
 {
 	if (result == TM_Ok)
-		report_change(rel, before, after);
+		report_change(rel, cid, before, after);
 	else if (result == TM_Deleted || (result == TM_Updated && locked_content))
 		paxos_row_locks_release_since(mark);
 	return result;
@@ -432,7 +435,7 @@ tuple_delete(Relation rel, ItemPointer tid, CommandId cid, Snapshot snapshot, Sn
 	return finish_change(
 		BEHIND_PREPARED(delete_unless_prepared, tuple_delete)(rel, tid, cid, snapshot, crosscheck,
 															  wait, failure, changing_partition),
-		mark, rel, tid, NULL);
+		mark, rel, cid, tid, NULL);
 }
 
 static TM_Result
@@ -451,7 +454,7 @@ tuple_update(Relation rel, ItemPointer tid, TupleTableSlot *row, CommandId cid, 
 	return finish_change(BEHIND_PREPARED(update_unless_prepared,
 										 tuple_update)(rel, tid, row, cid, snapshot, crosscheck,
 													   wait, failure, mode, indexes),
-						 mark, rel, &before, row);
+						 mark, rel, cid, &before, row);
 }
 
 /*

@@ -15,7 +15,8 @@
 struct PaxosRowLocks;
 
 /* Called after each change of a row.  'before' is NULL for an insert, and 'after' for a delete. */
-typedef void (*PaxosRowChangeHook)(Relation rel, ItemPointer before, TupleTableSlot *after);
+typedef void (*PaxosRowChangeHook)(Relation rel, CommandId command, ItemPointer before,
+								   TupleTableSlot *after);
 extern PaxosRowChangeHook paxos_row_change_hook;
 
 /* Called after a row has been locked, for a locking clause or before a change. */

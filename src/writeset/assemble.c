@@ -76,13 +76,15 @@ static bool
 record_row(Sending *s, PaxosOpenTable *o, const PaxosCaptureTable *t, const PaxosSetRow *row)
 {
 	TupleTableSlot *new = row->what == PAXOS_ROW_PRESENT ? o->row : NULL;
-	bool was;
+	Snapshot before;
+	bool was = false;
 
 	if (o->old == NULL || row->what >= PAXOS_ROW_LOCKED)
 		return true;
 	if (o->pk == NULL)
 		return paxos_recording_add(NULL, t->table_id, row->n_key > 0 ? o->former : NULL, new);
-	was = paxos_describe_look_up(o, t, paxos_recording_before(s->recording), o->old);
+	for (int i = 0; !was && (before = paxos_recording_before(s->recording, i)) != NULL; i++)
+		was = paxos_describe_look_up(o, t, before, o->old) && paxos_recording_was(i, o->old);
 	return paxos_recording_add(s->recording, t->table_id, was ? o->old : NULL, new);
 }
 
@@ -97,7 +99,9 @@ opened(Sending *s, int table)
 	if (o->rel != NULL)
 		return o;
 	paxos_capture_describe(t);
-	paxos_describe_begin(o, s->set, t, s->recording != NULL && paxos_is_recorded(t->relid));
+	paxos_describe_begin(o, s->set, t,
+						 s->recording != NULL && (*hold & PAXOS_TABLE_REWRITTEN) == 0 &&
+							 paxos_is_recorded(t->relid));
 	s->followers[table] = paxos_follow_begin(o->rel);
 	o->in_order = s->set->in_order && paxos_in_order(t) && (*hold & PAXOS_TABLE_CHANGED) != 0;
 	if (o->in_order)
@@ -354,11 +358,13 @@ for_each_change(Sending *s, void (*add)(Sending *s, const PaxosCaptureChange *c)
 static void
 add_rows(Sending *s)
 {
+	s->recording = paxos_recording_begin(&s->rows.body);
 	s->versions = paxos_keyless_versions(s->set);
 	if (s->set->in_order && s->recording != NULL)
 		for_each_change(s, add_for_feed);
 	for_each_change(s, add_for_table);
 	add_extra_rows(s, PG_UINT64_MAX);
+	paxos_recording_end(s->recording);
 }
 
 static void
@@ -397,7 +403,8 @@ add_rows_of_step(Sending *s)
 }
 
 bool
-paxos_writeset_rows_so_far(PaxosCapture *set, PaxosWriteSet *rows, Size *bytes)
+paxos_writeset_rows_so_far(PaxosCapture *set, const List *rewritten, PaxosWriteSet *rows,
+						   Size *bytes)
 {
 	PaxosCaptureStep from = paxos_capture_last_step(set);
 	Sending s = {set};
@@ -412,6 +419,11 @@ paxos_writeset_rows_so_far(PaxosCapture *set, PaxosWriteSet *rows, Size *bytes)
 	PushActiveSnapshot(GetLatestSnapshot());
 	paxos_part_begin_rows(&s.rows, set->cxt);
 	list_tables(&s, set->more_changes != NULL, false);
+	for (int i = 0; rewritten != NIL && i < s.rows.body.n_tables; i++)
+	{
+		if (list_member_oid(rewritten, paxos_table_relid(s.rows.body.tables[i].table_id)))
+			s.rows.body.tables[i].hold |= PAXOS_TABLE_REWRITTEN;
+	}
 	add_rows_of_step(&s);
 	paxos_sent.bytes += weight_of(&s.rows);
 	close_tables(&s);
@@ -531,9 +543,7 @@ paxos_writeset_assemble(PaxosCapture *set)
 	paxos_part_begin_rows(&s.rows, set->cxt);
 	list_tables(&s, many || set->n_steps > 0, true);
 	put_steps(&s);
-	s.recording = paxos_recording_begin(w);
 	add_rows(&s);
-	paxos_recording_end(s.recording);
 
 	/* The announcement of a heavy set is a copy of it, which must not have the rows. */
 	if (s.first_part > 0 || many ||

@@ -15,8 +15,9 @@ extern PaxosWriteSet paxos_writeset_assemble(PaxosCapture *set);
 
 /*
  * The rows changed since the last step, as they are now, and what they take; false: there are none.
- * In memory of the transaction, or sent.
+ * In memory of the transaction, or sent.  The tables in 'rewritten' have only been emptied or filled by DDL.
  */
-extern bool paxos_writeset_rows_so_far(PaxosCapture *set, PaxosWriteSet *rows, Size *bytes);
+extern bool paxos_writeset_rows_so_far(PaxosCapture *set, const List *rewritten,
+									   PaxosWriteSet *rows, Size *bytes);
 
 #endif /* PAXOS_WRITESET_ASSEMBLE_H */

@@ -88,7 +88,8 @@ extern bool paxos_writeset_restarts(bool restarts);
 extern void paxos_writeset_needs_key(Oid relid);
 
 /* The access method has changed a row; see paxos_row_change_hook. */
-extern void paxos_capture_row_change(Relation rel, ItemPointer before, TupleTableSlot *after);
+extern void paxos_capture_row_change(Relation rel, CommandId command, ItemPointer before,
+									 TupleTableSlot *after);
 
 /* A row has been stored by the heap directly, in a table that has been announced. */
 extern void paxos_writeset_inserted(Oid relid, TupleTableSlot *row);

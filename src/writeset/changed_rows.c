@@ -42,6 +42,7 @@
 
 #include "base/compat.h"
 #include "base/require.h"
+#include "feed/capture.h"
 #include "feed/subscription.h"
 #include "leases/kv_expiry.h"
 #include "tables/own_triggers.h"
@@ -359,12 +360,13 @@ capture_change(PaxosCaptureTable *t, TupleTableSlot *before, TupleTableSlot *aft
  * DDL that a function of the running statement has executed, so that is not asked.
  */
 void
-paxos_capture_row_change(Relation rel, ItemPointer before, TupleTableSlot *after)
+paxos_capture_row_change(Relation rel, CommandId command, ItemPointer before, TupleTableSlot *after)
 {
 	PaxosCaptureTable *t = paxos_capture_find(RelationGetRelid(rel));
 	TupleTableSlot *old = NULL;
 	MemoryContext caller;
 
+	paxos_recording_note(rel, command, before, after);
 	if (t == NULL || t->keys == NULL || t->has_trigger)
 		return;
 	caller = MemoryContextSwitchTo(paxos_captured->row_cxt);

@@ -61,6 +61,7 @@
 #include "ddl/origin/retry.h"
 #include "ddl/origin/rewrite.h"
 #include "ddl/origin/transaction.h"
+#include "feed/capture.h"
 #include "indexes/entry.h"
 #include "tables/foreign_key.h"
 #include "tables/normalize.h"
@@ -161,7 +162,7 @@ take_tables(PaxosAlter *s)
 	return true;
 }
 
-/* ---- logical decoding ---- */
+/* ---- logical decoding and change feeds ---- */
 
 void
 paxos_rewrite_end_step(const List *rewritten)
@@ -170,14 +171,9 @@ paxos_rewrite_end_step(const List *rewritten)
 	PaxosSetStep step = {0};
 	Size bytes;
 
-	if (set == NULL || !set->in_order || !paxos_writeset_rows_so_far(set, &step.rows, &bytes))
-		return;
-	for (int i = 0; i < step.rows.n_tables; i++)
-	{
-		if (list_member_oid(rewritten, paxos_table_relid(step.rows.tables[i].table_id)))
-			step.rows.tables[i].hold |= PAXOS_TABLE_REWRITTEN;
-	}
-	paxos_capture_add_step(&step, bytes);
+	if (set != NULL && (set->in_order || paxos_recording_is_needed()) &&
+		paxos_writeset_rows_so_far(set, rewritten, &step.rows, &bytes))
+		paxos_capture_add_step(&step, bytes);
 }
 
 /* ---- step 1 ---- */

@@ -184,7 +184,7 @@ add_steps(PaxosCapture *set, const PaxosDdlOp *op, const List *rebuilt)
 	MemoryContext old;
 	Size bytes;
 
-	if (paxos_writeset_rows_so_far(set, &step.rows, &bytes))
+	if (paxos_writeset_rows_so_far(set, NIL, &step.rows, &bytes))
 		paxos_capture_add_step(&step, bytes);
 	memset(&step, 0, sizeof(step));
 	step.defines = true;
@@ -296,6 +296,8 @@ paxos_ddl_define(const PaxosDdlOp *op, px_usec *waited_us)
 		paxos_writeset_is_heavy();
 	began = paxos_now_us();
 	carry_out(op, set->n_steps - 1);
+	set->steps[set->n_steps - 1].command =
+		GetCurrentCommandId(false); /* it can have rewritten rows */
 	paxos_rebuilt_check(op, rebuilt);
 	note_superusers(set);
 	if (paxos_ddl_was_heavy(op, paxos_now_us() - began))

@@ -45,6 +45,9 @@ by_workers($c, "BEGIN; UPDATE big SET a = id; NOTIFY news, 'done'; COMMIT");
 like($c->same_everywhere("SELECT count(*), md5(string_agg(c::text, '')) FROM paxos_changes('big', $position, most => 5000) c WHERE op <> 'P'", 'the same changes on all nodes'),
 	qr/^2000\|/, 'one for each row');
 ok(PaxosCluster::poll('the notification', sub { $listener->query('SELECT 1') =~ /payload "done"/ }), 'a listener is notified');
+by_workers($c, "BEGIN; UPDATE big SET a = id; COMMENT ON TABLE small IS 'between'; UPDATE big SET a = id WHERE id = 1; COMMIT");
+like($c->same_everywhere("SELECT count(*), md5(string_agg(c::text, '')) FROM paxos_changes('big', $position, most => 5000) c WHERE op <> 'P'", 'the same with DDL'),
+	qr/^4001\|/, 'one for each row of each step');
 $n1->sql("SELECT paxos_record_changes('big', NULL)");
 
 # Without a primary key, an earlier slot can take the one of two equal rows that a worker has chosen.  That race is
