@@ -42,10 +42,12 @@
 #include "utils/memutils.h"
 #include "utils/rel.h"
 
+#include "base/compat.h"
 #include "base/own_scan.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "feed/record.h"
+#include "feed/virtual_columns.h"
 #include "replicated/own_table.h"
 #include "tables/readable.h"
 #include "tables/recorded.h"
@@ -116,9 +118,11 @@ open_changes(void)
  * No statement makes such rows; a definition can.
  */
 static Datum
-image(TupleTableSlot *row)
+image(int64 table_id, TupleTableSlot *row)
 {
-	char *json = paxos_row_json(row);
+	char *json = PaxosHasVirtualColumns(row->tts_tupleDescriptor)
+					 ? paxos_json_with_virtual(paxos_table_relid(table_id), row)
+					 : paxos_row_json(row);
 
 	if (strlen(json) > PAXOS_MAX_JSONB_STRING)
 		ereport(ERROR, (errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
@@ -142,9 +146,9 @@ put(int64 table_id, char op, TupleTableSlot *old, TupleTableSlot *new, int64 row
 	values[PAXOS_CHANGE_OP - 1] = CharGetDatum(op);
 	values[PAXOS_CHANGE_LOG_TIME - 1] = Int64GetDatum((int64) log_time);
 	if (old != NULL)
-		values[PAXOS_CHANGE_OLD - 1] = image(old);
+		values[PAXOS_CHANGE_OLD - 1] = image(table_id, old);
 	if (new != NULL)
-		values[PAXOS_CHANGE_NEW - 1] = image(new);
+		values[PAXOS_CHANGE_NEW - 1] = image(table_id, new);
 	values[PAXOS_CHANGE_ROWS - 1] = Int64GetDatum(rows);
 	nulls[PAXOS_CHANGE_OLD - 1] = old == NULL;
 	nulls[PAXOS_CHANGE_NEW - 1] = new == NULL;

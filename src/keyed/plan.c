@@ -432,8 +432,7 @@ recognise(PaxosKeyedForm *form, Query *query, PlannedStmt *plan, Relation rel)
 		if (query->commandType == CMD_DELETE)
 			return is_not(form, "It deletes a row that foreign keys may refer to.");
 	}
-	if (!OidIsValid(primary) || PaxosHasVirtualColumns(RelationGetDescr(rel)) ||
-		!conflict_fits(form, query, plan, rel, primary))
+	if (!OidIsValid(primary) || !conflict_fits(form, query, plan, rel, primary))
 		return false;
 	form->why = paxos_portable_row_trouble(rel);
 	if (form->why != NULL)

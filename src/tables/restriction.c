@@ -19,6 +19,7 @@
 #include "utils/syscache.h"
 
 #include "base/catalog_scan.h"
+#include "base/compat.h"
 #include "base/settings.h"
 #include "gate/index_code.h"
 #include "tables/origin_only.h"
@@ -82,7 +83,7 @@ paxos_fast_path_loses_values(Relation rel)
 		if (paxos_needs_exact_text(TupleDescAttr(RelationGetDescr(rel), i)->atttypid))
 			return true;
 	}
-	return false;
+	return PaxosHasVirtualColumns(RelationGetDescr(rel));
 }
 
 /*

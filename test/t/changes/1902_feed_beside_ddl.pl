@@ -42,4 +42,13 @@ lists('TRUNCATE', outbox => 'BEGIN; TRUNCATE outbox; INSERT INTO outbox VALUES (
 lists('a transaction in parts', outbox => 'BEGIN; INSERT INTO outbox SELECT i, 1 FROM generate_series(3, 20000) i; SELECT with_ddl(0); DELETE FROM outbox WHERE id = 3; COMMIT',
 	join(' ', (map { "I$_>1" } 3 .. 20_000), 'D3:1'));
 
+SKIP:
+{
+	skip 'PostgreSQL 18 has added virtual columns', 5 if $n1->sql('SHOW server_version_num') < 180_000;
+	$n1->sql($_) for 'CREATE TABLE shown (id int PRIMARY KEY, n int, v int GENERATED ALWAYS AS (60 / n) VIRTUAL)', q{SELECT paxos_record_changes('shown', '1 day')};
+	lists('a virtual column', shown => 'INSERT INTO shown VALUES (1, 2), (2, 0)', 'I1>30 I2');
+	lists('... in a call', shown => q{SELECT paxos_cas('shown', '{"id": 1}', '{"n": 2}', '{"n": 3}')}, 'U1:30>20');
+	is($n1->sql(q{SELECT previous->'v', current->'v' FROM paxos_cas('shown', '{"id": 1}', '{"n": 3}', '{"n": 4}')}), '20|15', '... and in its result');
+}
+
 done_testing;
