@@ -52,6 +52,7 @@
 #include "indexes/entry.h"
 #include "keyed/submit.h"
 #include "parallel_apply/origin.h"
+#include "privileges/change_built_in.h"
 #include "replicated/database.h"
 #include "roles/origin.h"
 #include "sequences/catalog.h"
@@ -442,6 +443,8 @@ convert(PaxosConversion *conversion)
 	foreach (lc, paxos_tables_among(conversion->objects))
 		paxos_index_entry_check_table(lfirst_oid(lc));
 	restore_unlogged(unlogged);
+	if (paxos_built_ins_command(&op))
+		add_step(&op);
 
 	paxos_ddl_note_issued();
 	old = MemoryContextSwitchTo(TopTransactionContext);

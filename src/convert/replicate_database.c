@@ -6,14 +6,14 @@
  * sends one command (replicated/database.c), and waits until the other members
  * have applied it, so that a client which goes to one of them next finds the new default.  Both can
  * be repeated, for example after an unknown outcome.  Neither converts a table.  The first also makes
- * all replicated sequences ordered, and sends this node's roles (roles/origin.c).
+ * all replicated sequences ordered, and sends this node's roles (roles/origin.c) and its changes of
+ * built-in objects (privileges/built_in.c).
  *
  * No state.
  */
 #include "postgres.h"
 
 #include "access/transam.h"
-#include "catalog/pg_type.h"
 #include "executor/spi.h"
 #include "fmgr.h"
 #include "miscadmin.h"
@@ -33,13 +33,13 @@
 #include "command/result.h"
 #include "convert/conversion_lock.h"
 #include "convert/convert.h"
-#include "ddl/deparse/query.h"
 #include "ddl/origin/members.h"
 #include "ddl/origin/propagate.h"
 #include "extensions/adopt.h"
 #include "keyed/submit.h"
 #include "large_objects/capture.h"
 #include "logical/subscription_ddl.h"
+#include "privileges/change_built_in.h"
 #include "replicated/database.h"
 #include "replicated/server.h"
 #include "roles/origin.h"
@@ -79,51 +79,6 @@ count_local_tables(void)
 	return count;
 }
 
-/* The privileges of information_schema are not in pg_init_privs.  $2: other extensions stay local. */
-static const char *const changed_privileges_query =
-	"SELECT pg_describe_object(o.class, o.id, 0) FROM"
-	" (SELECT tableoid, oid, pronamespace, proacl, acldefault('f', proowner) FROM pg_proc UNION ALL"
-	"  SELECT tableoid, oid, relnamespace, relacl,"
-	"   acldefault(CASE relkind WHEN 'S' THEN 's' ELSE 'r' END::\"char\", relowner) FROM pg_class UNION ALL"
-	"  SELECT tableoid, oid, typnamespace, typacl, acldefault('T', typowner) FROM pg_type UNION ALL"
-	"  SELECT tableoid, oid, 0, lanacl, acldefault('l', lanowner) FROM pg_language)"
-	"  o(class, id, schema, acl, built_in)"
-	" LEFT JOIN pg_init_privs i ON (i.classoid, i.objoid, i.objsubid) = (o.class, o.id, 0),"
-	" coalesce(i.initprivs, o.built_in) initial"
-	" WHERE NOT (o.acl @> initial AND o.acl <@ initial)"
-	" AND o.schema IS DISTINCT FROM to_regnamespace('information_schema')"
-	" AND NOT EXISTS (SELECT FROM paxos.tables t WHERE (o.class, o.id) = ('pg_class'::regclass, t.relid))"
-	" AND (o.id < $1 OR EXISTS (SELECT FROM pg_depend d JOIN pg_extension e ON e.oid = refobjid"
-	"  WHERE (d.classid, d.objid, d.deptype) = (o.class, o.id, 'e') AND (extname = '" PAXOS_EXTENSION
-	"' OR (e.tableoid, e.oid) IN (SELECT classid, objid FROM paxos.object))))"
-	" ORDER BY 1";
-
-#define OBJECTS_SHOWN 10
-
-static void
-warn_of_local_privileges(void)
-{
-	Oid types[] = {OIDOID};
-	Datum args[] = {ObjectIdGetDatum(FirstNormalObjectId)};
-	List *objects = paxos_ddl_texts(changed_privileges_query, lengthof(args), types, args, NULL);
-	int n = list_length(objects);
-	StringInfoData detail;
-
-	if (n == 0)
-		return;
-	initStringInfo(&detail);
-	for (int i = 0; i < Min(n, OBJECTS_SHOWN); i++)
-		appendStringInfo(&detail, "%s%s", i > 0 ? "\n" : "", (char *) list_nth(objects, i));
-	ereport(
-		WARNING,
-		(errmsg_plural(
-			 "changed privileges on %d object of the system or of an extension stay local to this node",
-			 "changed privileges on %d objects of the system or of extensions stay local to this node",
-			 n, n),
-		 errdetail_internal("%s%s", detail.data, n > OBJECTS_SHOWN ? "\n..." : ""),
-		 errhint("Repeat the changes on the other nodes, and on those that join later.")));
-}
-
 /* A GRANT is not enough: the call changes what the statements of all roles do. */
 static void
 begin_call(const char *function)
@@ -135,11 +90,15 @@ begin_call(const char *function)
 }
 
 static void
-replicate_roles(void)
+replicate_roles_and_built_ins(void)
 {
+	List *commands = paxos_role_commands_for_all();
+	PaxosCommand built_ins = {PAXOS_COMMAND_DDL};
 	ListCell *lc;
 
-	foreach (lc, paxos_role_commands_for_all())
+	if (paxos_built_ins_command(&built_ins.u.ddl))
+		commands = lappend(commands, &built_ins);
+	foreach (lc, commands)
 	{
 		PaxosCommandResult result;
 
@@ -160,7 +119,7 @@ set_replicated(bool replicated, PaxosCommand command)
 		paxos_result_raise(&result);
 	if (replicated)
 	{
-		replicate_roles();
+		replicate_roles_and_built_ins();
 		paxos_sequences_make_ordered();
 	}
 	slot = Max(slot, paxos_applied_here());
@@ -252,8 +211,6 @@ paxos_replicate_database(PG_FUNCTION_ARGS)
 	bool has_converted = false;
 
 	begin_call("paxos_replicate_database()");
-	if (!paxos_database_replicated())
-		warn_of_local_privileges();
 	if (!paxos_database_replicated() && !paxos_has_extensions_to_convert() &&
 		paxos_conversion_lock_empty())
 	{

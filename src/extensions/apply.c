@@ -8,6 +8,7 @@
  *	ALTER TABLE, ALTER SEQUENCE		a member becomes replicated (extensions/table.c)
  *	ALTER EXTENSION ... ADD, DROP	members get a state (extensions/member.c)
  *	REASSIGN OWNED					the extension gets an owner (extensions/owner.c)
+ *	SELECT							built-in objects get a state (privileges/built_in.c)
  *
  * A node that lacks the files of a script, or has a local object that depends on a dropped extension, does not get past the slot
  * until that is repaired.  Members are asked about both beforehand (ddl/apply/object.c).
@@ -49,6 +50,7 @@
 #include "gate/function_names.h"
 #include "gate/index_code.h"
 #include "gate/index_code_check.h"
+#include "privileges/built_in.h"
 #include "session/yield.h"
 #include "tables/cascade.h"
 #include "tables/extension_member.h"
@@ -463,6 +465,9 @@ paxos_extension_apply(const PaxosDdlOp *op, Node *stmt, int64 number, bool check
 			break;
 		case T_CommentStmt:
 			paxos_ddl_run_statement(stmt, op->sql);
+			break;
+		case T_SelectStmt:
+			paxos_built_ins_apply(op->sql);
 			break;
 		case T_ReassignOwnedStmt:
 			paxos_extension_reassign(op, (ReassignOwnedStmt *) stmt);

@@ -59,9 +59,8 @@
 
 /* ---- describing ---- */
 
-/* Its kind and name, as ALTER EXTENSION, ALTER and COMMENT have them. */
-static char *
-kind_and_name(const ObjectAddress *object)
+char *
+paxos_kind_and_name(const ObjectAddress *object)
 {
 	char *name = getObjectIdentity(object, true);
 
@@ -82,7 +81,7 @@ kind_and_name(const ObjectAddress *object)
 char *
 paxos_member_statement(Oid extension, const ObjectAddress *object, bool adds)
 {
-	char *name = kind_and_name(object);
+	char *name = paxos_kind_and_name(object);
 
 	return name == NULL ? NULL
 						: psprintf("ALTER EXTENSION %s %s %s",
@@ -174,7 +173,7 @@ paxos_member_state(Oid extension, const ObjectAddress *member, bool with_setting
 
 	if (statement == NULL || paxos_object_place(member, &id) != PAXOS_PLACE_LOCAL)
 		return statement;
-	name = kind_and_name(member);
+	name = paxos_kind_and_name(member);
 	initStringInfo(&state);
 	appendStringInfoString(&state, statement);
 	if (member->classId == ProcedureRelationId)

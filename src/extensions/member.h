@@ -7,6 +7,9 @@
 
 #include "catalog/objectaddress.h"
 
+/* Its kind and name, as ALTER EXTENSION, ALTER and COMMENT have them.  NULL for a kind that has no such text. */
+extern char *paxos_kind_and_name(const ObjectAddress *object);
+
 /* ALTER EXTENSION ... ADD or DROP for the object.  NULL for a kind that has no such text. */
 extern char *paxos_member_statement(Oid extension, const ObjectAddress *object, bool adds);
 

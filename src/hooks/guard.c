@@ -94,6 +94,7 @@
 #include "logical/unpublished.h"
 #include "prepared/prepare.h"
 #include "prepared/table.h"
+#include "privileges/change_built_in.h"
 #include "roles/origin.h"
 #include "roles/other_database.h"
 #include "sequences/serial.h"
@@ -404,6 +405,8 @@ route_statement(PaxosUtility *u)
 		return;
 	}
 	paxos_utility_looks_at(u->query_string);
+	if (paxos_built_in_change(u))
+		return;
 	if (paxos_role_statement(u))
 	{
 		if (IsA(parse, ReassignOwnedStmt))

@@ -582,11 +582,36 @@ paxos_is_meant_for_this_node(void)
 }
 
 static bool
+grants_on_parameters(const Node *stmt)
+{
+	return IsA(stmt, GrantStmt) && ((const GrantStmt *) stmt)->objtype == OBJECT_PARAMETER_ACL;
+}
+
+/* The name of the database, or NULL. */
+static Node *
+commented_database(const Node *stmt)
+{
+	const CommentStmt *comment = (const CommentStmt *) stmt;
+
+	return IsA(stmt, CommentStmt) && comment->objtype == OBJECT_DATABASE ? comment->object : NULL;
+}
+
+/* Statements about roles, and those of privileges/change_built_in.c that any database can issue. */
+static bool
+is_delegated(Node *stmt, Oid database)
+{
+	if (commented_database(stmt) != NULL)
+		return !OidIsValid(database) ||
+			   get_database_oid(strVal(commented_database(stmt)), true) == database;
+	return grants_on_parameters(stmt) || paxos_is_role_statement(stmt, database);
+}
+
+static bool
 concerns_server(Node *stmt)
 {
-	return (IsA(stmt, CreatedbStmt) || paxos_is_role_statement(stmt, InvalidOid)) &&
-		   paxos_shared != NULL && IsUnderPostmaster && !IsBinaryUpgrade && !creating_extension &&
-		   !XactReadOnly && !paxos_applying && !paxos_trying && !paxos_is_meant_for_this_node();
+	return (IsA(stmt, CreatedbStmt) || is_delegated(stmt, InvalidOid)) && paxos_shared != NULL &&
+		   IsUnderPostmaster && !IsBinaryUpgrade && !creating_extension && !XactReadOnly &&
+		   !paxos_applying && !paxos_trying && !paxos_is_meant_for_this_node();
 }
 
 /* A new node becomes a member before its snapshot is loaded. */
@@ -615,7 +640,7 @@ refuse_outside_cluster(Node *stmt)
 		if (!lacks_roles(cluster))
 			continue;
 		database = get_database_oid(name, true);
-		if (database != MyDatabaseId && paxos_is_role_statement(stmt, database))
+		if (database != MyDatabaseId && is_delegated(stmt, database))
 			ereport(
 				ERROR,
 				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
@@ -639,7 +664,7 @@ concerned_database(Node *stmt)
 	refuse_outside_cluster(stmt);
 	foreach (lc, replicated_databases())
 	{
-		if (paxos_is_role_statement(stmt, ((const Database *) lfirst(lc))->oid))
+		if (is_delegated(stmt, ((const Database *) lfirst(lc))->oid))
 			return lfirst(lc);
 	}
 	return NULL;
@@ -651,7 +676,9 @@ concerned_database(Node *stmt)
 static int
 home_of(Node *stmt)
 {
-	List *names = paxos_databases_of_role_statement(stmt);
+	List *names = commented_database(stmt) != NULL ? list_make1(commented_database(stmt))
+				  : grants_on_parameters(stmt)     ? NIL
+												   : paxos_databases_of_role_statement(stmt);
 	int home = names == NIL ? PAXOS_ROOT : paxos_cluster_find(strVal(linitial(names)));
 	ListCell *lc;
 

@@ -16,6 +16,7 @@
 #include "access/genam.h"
 #include "access/htup_details.h"
 #include "access/table.h"
+#include "access/transam.h"
 #include "catalog/dependency.h"
 #include "catalog/objectaddress.h"
 #include "catalog/pg_class.h"
@@ -52,11 +53,13 @@
 #include "base/settings.h"
 #include "base/trial.h"
 #include "ddl/deparse/catalog.h"
+#include "ddl/deparse/query.h"
 #include "ddl/origin/events.h"
 #include "ddl/origin/local_alter.h"
 #include "extensions/apply.h"
 #include "extensions/reassign.h"
 #include "extensions/record.h"
+#include "privileges/built_in.h"
 #include "privileges/grant.h"
 #include "roles/owned.h"
 #include "tables/object.h"
@@ -83,6 +86,9 @@ is_replicated(const FormData_pg_shdepend *d)
 {
 	if (d->classid == PolicyRelationId)
 		return OidIsValid(paxos_policy_table(d->objid));
+	if (paxos_is_built_in(&(ObjectAddress){d->classid, d->objid, 0}))
+		return d->deptype == SHARED_DEPENDENCY_ACL ||
+			   (d->objid < FirstNormalObjectId && d->classid != ExtensionRelationId);
 	if (d->classid == ExtensionRelationId)
 		return d->objid != get_extension_oid(PAXOS_EXTENSION, true);
 
@@ -382,6 +388,21 @@ extensions_to_drop(Oid role)
 }
 
 static void
+revoke_on_parameters(Oid role)
+{
+	ListCell *lc;
+
+	foreach (
+		lc,
+		paxos_ddl_texts_of(
+			"SELECT (SELECT string_agg(quote_ident(part), '.') FROM string_to_table(parname, '.') part)"
+			" FROM pg_parameter_acl WHERE $1 IN (SELECT grantee FROM aclexplode(paracl))",
+			role))
+		paxos_ddl_run_text(psprintf("REVOKE ALL ON PARAMETER %s FROM %s CASCADE",
+									(char *) lfirst(lc), name_of(role)));
+}
+
+static void
 drop_owned(Oid role)
 {
 	List *owned = dependents_of(role, SHARED_DEPENDENCY_OWNER);
@@ -411,6 +432,7 @@ drop_owned(Oid role)
 		leave_policy(lfirst(lc));
 	foreach (lc, dependents_of(role, SHARED_DEPENDENCY_ACL))
 		revoke_privileges(lfirst(lc));
+	revoke_on_parameters(role);
 }
 
 static void

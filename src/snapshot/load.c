@@ -102,6 +102,7 @@
 #include "logical/subscribed.h"
 #include "logical/subscription_apply.h"
 #include "prepared/table.h"
+#include "privileges/built_in.h"
 #include "privileges/snapshot.h"
 #include "replicated/closed.h"
 #include "replicated/database.h"
@@ -760,9 +761,9 @@ comes(const List *parts, int64 table_id)
 	return false;
 }
 
-/* They come with the row of a replicated database, in the place of grants.  NULL if there is none. */
+/* Roles, and then built-in objects, come with the row of a replicated database, in the place of grants.  Or NULL. */
 static const char *
-roles_of(const List *parts)
+text_of_database(const List *parts, int position)
 {
 	ListCell *lc;
 
@@ -771,10 +772,16 @@ roles_of(const List *parts)
 		const PaxosSourcePart *part = lfirst(lc);
 
 		if (part->table_id == 0 && strcmp(part->name, PAXOS_DATABASE_TABLE) == 0 &&
-			part->grants != NIL)
-			return linitial(part->grants);
+			list_length(part->grants) > position)
+			return list_nth(part->grants, position);
 	}
 	return NULL;
+}
+
+static const char *
+roles_of(const List *parts)
+{
+	return text_of_database(parts, 0);
 }
 
 /* The tables whose NOT NULL constraints the source does not know.  Version 1.3 lacks only their names. */
@@ -1070,6 +1077,8 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 	paxos_impostors_end();
 	paxos_subscribed_restore(subscribed);
 	paxos_subscriptions_reload(subscriptions);
+	if (!paxos_witness && text_of_database(parts, 1) != NULL)
+		paxos_built_ins_load(text_of_database(parts, 1));
 	paxos_roles_drop(dropped_roles);
 	paxos_order_await_snapshot(roles_of(parts));
 	pg_atomic_write_u64(&paxos_shared->defined_at, state->applied);

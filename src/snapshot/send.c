@@ -73,6 +73,7 @@
 #include "base/stand_aside.h"
 #include "base/version.h"
 #include "ddl/apply/replace_table.h"
+#include "ddl/bindings/resolution.h"
 #include "ddl/bindings/snapshot_calls.h"
 #include "ddl/catalog/row_type.h"
 #include "ddl/deparse/inheritance.h"
@@ -85,6 +86,7 @@
 #include "logical/progress.h"
 #include "logical/subscription_rows.h"
 #include "prepared/table.h"
+#include "privileges/built_in.h"
 #include "privileges/deparse.h"
 #include "replicated/database.h"
 #include "replicated/part_reference.h"
@@ -687,6 +689,24 @@ describe_calls(void)
 		SPI_getvalue(SPI_tuptable->vals[0], SPI_tuptable->tupdesc, 1), PAXOS_NONE_CONVERTED);
 }
 
+/* A later state could name a role that the snapshot lacks.  Version 1.4 ignores this text. */
+static char *
+describe_built_ins(void)
+{
+	char *states = paxos_built_ins_changed();
+	ListCell *lc;
+
+	foreach (lc, parts)
+	{
+		const Part *part = lfirst(lc);
+
+		if (part->table_id == PAXOS_EXTENSIONS_CHANGED_IN &&
+			part->altered != paxos_table_altered(part->table_id))
+			paxos_serve_concurrent_ddl(ERROR);
+	}
+	return states;
+}
+
 static void
 describe_part(ReturnSetInfo *rsinfo, int number, const Batch *batch)
 {
@@ -736,7 +756,7 @@ describe_part(ReturnSetInfo *rsinfo, int number, const Batch *batch)
 	if (part->table_id != 0)
 		values[9] = array_of(batch->grants[i]);
 	else if (part->relid == paxos_internal_relid(PAXOS_DATABASE_TABLE))
-		values[9] = array_of(list_make1(paxos_deparse_roles(kept)));
+		values[9] = array_of(list_make2(paxos_deparse_roles(kept), describe_built_ins()));
 	else
 		nulls[9] = true;
 	values[11] = Int64GetDatum(part->altered);

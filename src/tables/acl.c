@@ -16,10 +16,12 @@
 #include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/indexing.h"
+#include "catalog/pg_authid.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_foreign_data_wrapper.h"
 #include "catalog/pg_foreign_server.h"
 #include "catalog/pg_namespace.h"
+#include "catalog/pg_parameter_acl.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "utils/array.h"
@@ -43,9 +45,14 @@ static Stored
 look_up(const ObjectAddress *object)
 {
 	bool of_column = object->objectSubId != 0;
-	int cache = of_column ? ATTNUM : get_object_catcache_oid(object->classId);
+	bool of_parameter = object->classId == ParameterAclRelationId;
+	int cache = of_column      ? ATTNUM
+				: of_parameter ? PARAMETERACLOID
+							   : get_object_catcache_oid(object->classId);
 	Stored stored = {of_column ? AttributeRelationId : object->classId,
-					 of_column ? Anum_pg_attribute_attacl : get_object_attnum_acl(object->classId)};
+					 of_column      ? Anum_pg_attribute_attacl
+					 : of_parameter ? Anum_pg_parameter_acl_paracl
+									: get_object_attnum_acl(object->classId)};
 	bool isnull;
 	Datum value;
 
@@ -82,6 +89,12 @@ paxos_acl_type(const ObjectAddress *object)
 }
 
 Acl *
+paxos_acl_stored(const ObjectAddress *object)
+{
+	return look_up(object).acl;
+}
+
+Acl *
 paxos_acl_of(const ObjectAddress *object)
 {
 	Acl *acl = look_up(object).acl;
@@ -109,14 +122,15 @@ paxos_acl_replace(const ObjectAddress *object, Acl *acl)
 												 &value, &isnull));
 	table_close(catalog, RowExclusiveLock);
 	updateAclDependencies(object->classId, object->objectId, object->objectSubId,
-						  paxos_object_owner(object), n_old, old_roles, n_new, new_roles);
+						  object->classId == ParameterAclRelationId ? BOOTSTRAP_SUPERUSERID
+																	: paxos_object_owner(object),
+						  n_old, old_roles, n_new, new_roles);
 	CommandCounterIncrement();
 }
 
-void
-paxos_acl_add(const ObjectAddress *object, const AclItem *item)
+Acl *
+paxos_acl_with(Acl *acl, const AclItem *item)
 {
-	Acl *acl = paxos_acl_of(object);
 	Datum element = PointerGetDatum(item);
 	int16 length;
 	bool by_value;
@@ -129,13 +143,17 @@ paxos_acl_add(const ObjectAddress *object, const AclItem *item)
 		if (other->ai_grantee == item->ai_grantee && other->ai_grantor == item->ai_grantor)
 		{
 			other->ai_privs |= item->ai_privs;
-			paxos_acl_replace(object, acl);
-			return;
+			return acl;
 		}
 	}
 	get_typlenbyvalalign(ACLITEMOID, &length, &by_value, &alignment);
-	paxos_acl_replace(object, aclconcat(acl, construct_array(&element, 1, ACLITEMOID, length,
-															 by_value, alignment)));
+	return aclconcat(acl, construct_array(&element, 1, ACLITEMOID, length, by_value, alignment));
+}
+
+void
+paxos_acl_add(const ObjectAddress *object, const AclItem *item)
+{
+	paxos_acl_replace(object, paxos_acl_with(paxos_acl_of(object), item));
 }
 
 static void

@@ -13,6 +13,12 @@
 /* A copy.  The built-in privileges if none are stored. */
 extern Acl *paxos_acl_of(const ObjectAddress *object);
 
+/* The same, but NULL if none are stored. */
+extern Acl *paxos_acl_stored(const ObjectAddress *object);
+
+/* Returns the ACL, or a longer one, with these privileges added. */
+extern Acl *paxos_acl_with(Acl *acl, const AclItem *item);
+
 /* NULL stands for the built-in privileges. */
 extern void paxos_acl_replace(const ObjectAddress *object, Acl *acl);
 

@@ -322,6 +322,7 @@ object_treatment(ObjectType type)
 		case OBJECT_OPCLASS:
 		case OBJECT_OPERATOR:
 		case OBJECT_OPFAMILY:
+		case OBJECT_PARAMETER_ACL:
 		case OBJECT_POLICY:
 		case OBJECT_PROCEDURE:
 		case OBJECT_PUBLICATION:
@@ -344,7 +345,6 @@ object_treatment(ObjectType type)
 		case OBJECT_USER_MAPPING:
 		case OBJECT_VIEW:
 			return PAXOS_KIND_REPLICATED;
-		case OBJECT_PARAMETER_ACL:
 		case OBJECT_SUBSCRIPTION:
 		case OBJECT_TABLESPACE:
 			return PAXOS_KIND_LOCAL;

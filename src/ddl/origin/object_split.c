@@ -35,8 +35,10 @@
 #include "ddl/origin/object_statement.h"
 #include "extensions/record.h"
 #include "extensions/schema.h"
+#include "privileges/built_in.h"
 #include "privileges/grantor.h"
 #include "replicated/database.h"
+#include "replicated/one_node.h"
 #include "tables/acl.h"
 #include "tables/object.h"
 #include "tables/table.h"
@@ -52,6 +54,7 @@ typedef struct GrantGroup
 	PaxosPlace place;
 	Oid grantor;   /* invalid for local objects */
 	Oid extension; /* of local objects that are members of a replicated one */
+	bool built_in;
 	GrantStmt *stmt;
 } GrantGroup;
 
@@ -106,6 +109,7 @@ group_for(List **groups, const GrantStmt *stmt, const ObjectAddress *object)
 	PaxosPlace place = PAXOS_PLACE_LOCAL;
 	Oid grantor = InvalidOid;
 	Oid extension = InvalidOid;
+	bool built_in = paxos_expects_all_nodes() && paxos_is_built_in(object);
 	GrantGroup *group;
 	ListCell *lc;
 
@@ -121,11 +125,13 @@ group_for(List **groups, const GrantStmt *stmt, const ObjectAddress *object)
 	foreach (lc, *groups)
 	{
 		group = lfirst(lc);
-		if (group->place == place && group->grantor == grantor && group->extension == extension)
+		if (group->place == place && group->grantor == grantor && group->extension == extension &&
+			group->built_in == built_in)
 			return group;
 	}
 	group = palloc(sizeof(GrantGroup));
-	*group = (GrantGroup){place, grantor, extension, copyObject(unconstify(GrantStmt *, stmt))};
+	*group = (GrantGroup){place, grantor, extension, built_in,
+						  copyObject(unconstify(GrantStmt *, stmt))};
 	group->stmt->targtype = ACL_TARGET_OBJECT;
 	group->stmt->objects = NIL;
 	*groups = lappend(*groups, group);
@@ -208,6 +214,8 @@ group_named(const GrantStmt *stmt)
 
 		if (IsA(lfirst(lc), RangeVar))
 			object.objectId = RangeVarGetRelid(lfirst_node(RangeVar, lc), NoLock, true);
+		else if (stmt->objtype == OBJECT_LANGUAGE)
+			(void) paxos_built_in_find(stmt->objtype, lfirst(lc), &object);
 		else
 			(void) paxos_object_find(stmt->objtype, lfirst(lc), &object);
 		part = group_for(&groups, stmt, &object)->stmt;
@@ -230,7 +238,7 @@ split_grant(const GrantStmt *stmt, List **parts)
 	{
 		GrantGroup *group = lfirst(lc);
 
-		if (group->place == PAXOS_PLACE_LOCAL && !OidIsValid(group->extension))
+		if (group->place == PAXOS_PLACE_LOCAL && !OidIsValid(group->extension) && !group->built_in)
 			local = group->stmt;
 		else
 			*parts = lappend(*parts, group->stmt);

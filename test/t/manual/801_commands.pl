@@ -26,10 +26,10 @@ my %catalogs = (
 	replicated => [
 		qw(aggregate amop amproc attrdef attribute auth_members authid cast class collation constraint conversion database db_role_setting
 		  default_acl depend description enum event_trigger extension foreign_data_wrapper foreign_server foreign_table index inherits init_privs
-		  largeobject largeobject_metadata namespace opclass operator opfamily partitioned_table policy proc publication publication_namespace publication_rel range rewrite
+		  largeobject largeobject_metadata namespace opclass operator opfamily parameter_acl partitioned_table policy proc publication publication_namespace publication_rel range rewrite
 		  sequence shdepend shdescription statistic_ext subscription trigger ts_config ts_config_map ts_dict ts_parser ts_template type user_mapping)
 	],
-	'local by nature' => [qw(parameter_acl replication_origin statistic statistic_ext_data subscription_rel tablespace)],
+	'local by nature' => [qw(replication_origin statistic statistic_ext_data subscription_rel tablespace)],
 	rejected => [qw(am language seclabel shseclabel transform)]);
 my %class_of_catalog;
 for my $kind (keys %catalogs)
@@ -110,16 +110,15 @@ is(observe($_), 'replicated', $_)
   for 'CREATE TYPE span AS RANGE (subtype = int)', 'CREATE TABLE whole (id serial CHECK (id > 0)) PARTITION BY LIST (id)',
   'CREATE TABLE part PARTITION OF whole DEFAULT', q{COMMENT ON ROLE boss IS 'the boss'}, 'GRANT TEMP ON DATABASE postgres TO boss',
   'CREATE EXTENSION pg_buffercache';
-is(observe('GRANT SET ON PARAMETER work_mem TO boss'), 'local with a warning', 'privileges on settings');
+is(observe('GRANT SET ON PARAMETER work_mem TO boss'), 'replicated', 'privileges on settings');
 is(join(', ', grep { !$changed{$_} } map { "pg_$_" } @{ $catalogs{replicated} }), '', 'every replicated catalog has changed on the other node');
 
 is(join(', ', grep { $class_of_catalog{$_} ne 'replicated' } sort keys %changed), '', '... and no other');
 
 # What the page says beside its tables.
 is(observe('CREATE TYPE base'), 'rejected', 'CREATE TYPE base');
-is(observe($_), 'local with a warning', $_)
-  for 'ALTER TEXT SEARCH CONFIGURATION english DROP MAPPING FOR email', 'REVOKE ALL ON FUNCTION pg_sleep FROM PUBLIC',
-  q{COMMENT ON EXTENSION plpgsql IS 'other'};
+is(observe($_), 'replicated', $_) for 'REVOKE ALL ON FUNCTION pg_sleep FROM PUBLIC', q{COMMENT ON EXTENSION plpgsql IS 'other'};
+is(observe($_), 'local with a warning', $_) for 'ALTER TEXT SEARCH CONFIGURATION english DROP MAPPING FOR email';
 is(observe($_), 'local', $_)
   for 'CREATE TEMP TABLE mine (); GRANT ALL ON mine TO boss', 'CREATE AGGREGATE pg_temp.most(int) (SFUNC = int4larger, STYPE = int)',
   'SET paxos.ddl = tables; CREATE TYPE base; SELECT lo_create(0); CREATE FOREIGN DATA WRAPPER w; CREATE COLLATION l FROM "C"';

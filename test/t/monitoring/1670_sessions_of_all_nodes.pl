@@ -62,7 +62,7 @@ like($session{ann}->answer, qr/57014/, 'the query is canceled');
 my $r = $here->try("SELECT paxos_terminate_backend('$name', 0)");
 like("$r->{out} $r->{err}", qr/\Af WARNING: .*PID 0 is not/, 'no such process');
 $here->fails('SELECT paxos_cancel_backend(9, 1)', '42704', qr/no member/, 'no such node');
-$there->sql('REVOKE EXECUTE ON FUNCTION pg_terminate_backend FROM PUBLIC');
+$there->sql('SET paxos.ddl = tables; REVOKE EXECUTE ON FUNCTION pg_terminate_backend FROM PUBLIC');
 $here->fails("SELECT paxos_terminate_backend($id, $session{ann}{pid})", '42501', qr/function pg_terminate_backend/, 'EXECUTE on that node is needed', user => 'ann');
 
 $there->held_back(sub {
