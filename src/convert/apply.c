@@ -201,14 +201,15 @@ make_ordered(const PaxosConversion *conversion, const PaxosConverted *object, bo
 	paxos_ordered_store(&sequence);
 }
 
-static void
-make_logged(Oid relid)
+void
+paxos_make_logged(Oid relid)
 {
 	Relation rel;
 	List *parts;
 	ListCell *lc;
 
-	if (!paxos_lock_for_apply(relid, AccessExclusiveLock))
+	if (get_rel_persistence(relid) != RELPERSISTENCE_UNLOGGED ||
+		!paxos_lock_for_apply(relid, AccessExclusiveLock))
 		return;
 	rel = relation_open(relid, NoLock);
 	parts = lappend_oid(RelationGetIndexList(rel), relid);
@@ -257,7 +258,7 @@ paxos_conversion_make_logged(const PaxosConversion *conversion)
 	ListCell *lc;
 
 	foreach (lc, paxos_conversion_unlogged(conversion->objects))
-		make_logged(lfirst_oid(lc));
+		paxos_make_logged(lfirst_oid(lc));
 }
 
 /* Any other access method is an obstacle, and its files must not be read as a heap meanwhile. */

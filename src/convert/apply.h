@@ -46,6 +46,9 @@ extern PaxosDdlOp paxos_conversion_command(const PaxosConversion *conversion, Pa
 /* The OIDs of the unlogged tables and sequences among the objects. */
 extern List *paxos_conversion_unlogged(const List *objects);
 
+/* For a table or sequence that is unlogged.  A table loses its rows. */
+extern void paxos_make_logged(Oid relid);
+
 /* Locks them in ACCESS EXCLUSIVE mode.  The tables lose their rows. */
 extern void paxos_conversion_make_logged(const PaxosConversion *conversion);
 

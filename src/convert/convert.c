@@ -220,9 +220,9 @@ dry_run(PaxosConversion *conversion, const List *extensions)
 }
 
 static List *
-extensions_to_convert(void)
+extensions_to_convert(List **obstacles)
 {
-	return paxos_database_replicates_all_kinds() ? NIL : paxos_extensions_to_convert();
+	return paxos_database_replicates_all_kinds() ? NIL : paxos_extensions_to_convert(obstacles);
 }
 
 /* In a database that version 1.2 has replicated, it is not obvious what these are. */
@@ -242,11 +242,14 @@ paxos_convert_dry_run(FunctionCallInfo fcinfo)
 {
 	ReturnSetInfo *rsinfo = (ReturnSetInfo *) fcinfo->resultinfo;
 	PaxosConversion conversion;
+	List *obstacles = NIL;
+	List *extensions;
 	ListCell *lc;
 
 	InitMaterializedSRF(fcinfo, 0);
 	conversion = begin_conversion(true);
-	foreach (lc, dry_run(&conversion, extensions_to_convert()))
+	extensions = extensions_to_convert(&obstacles);
+	foreach (lc, list_concat(obstacles, dry_run(&conversion, extensions)))
 	{
 		const PaxosObstacle *obstacle = lfirst(lc);
 		const char *texts[] = {obstacle->object, obstacle->error->message, obstacle->error->detail,
@@ -456,6 +459,7 @@ bool
 paxos_convert_database(void)
 {
 	PaxosConversion conversion;
+	List *obstacles = NIL;
 	List *extensions;
 	uint64 version;
 
@@ -466,8 +470,8 @@ paxos_convert_database(void)
 		return false;
 	conversion = begin_conversion(false);
 	version = paxos_schema_version();
-	extensions = extensions_to_convert();
-	reject_obstacles(dry_run(&conversion, extensions));
+	extensions = extensions_to_convert(&obstacles);
+	reject_obstacles(list_concat(obstacles, dry_run(&conversion, extensions)));
 
 	enter_phase(PHASE_LOCKING);
 	conversion.objects = paxos_conversion_lock(false, extensions);

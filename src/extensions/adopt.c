@@ -2,7 +2,7 @@
  * adopt.c
  *	  After the script of an extension, on its origin: its tables become consensus tables.
  *
- * They are judged as the tables of a conversion are (convert/obstacles.c).  If one fails, all stay local, because the extension's
+ * They are judged as the tables of a conversion are (convert/obstacles.c).  If one fails, the extension is rejected: its
  * functions change them together, and a transaction cannot change both kinds.
  *
  * Each table and sequence gets a step (extensions/table.c), whose place in the transaction is its number.
@@ -21,8 +21,11 @@
 #include "utils/lsyscache.h"
 
 #include "base/error.h"
+#include "base/subtransaction.h"
 #include "base/trial.h"
+#include "base/version.h"
 #include "command/ddl_option.h"
+#include "convert/apply.h"
 #include "convert/obstacles.h"
 #include "ddl/catalog/object_use.h"
 #include "ddl/deparse/query.h"
@@ -34,6 +37,7 @@
 #include "extensions/record.h"
 #include "extensions/table.h"
 #include "replicated/database.h"
+#include "replicated/one_node.h"
 #include "sequences/catalog.h"
 #include "sequences/ordered_apply.h"
 #include "sequences/ordered_catalog.h"
@@ -46,9 +50,8 @@ static const char *const local_by_nature_query =
 	"  attname, attrelid::regclass, atttypid::regtype) FROM pg_attribute JOIN pg_type t ON t.oid = atttypid"
 	" WHERE attrelid = $1 AND attnum > 0 AND ARRAY[t.oid, typelem, typbasetype]::regtype[]"
 	"  && '{oid, xid, xid8, txid_snapshot, pg_snapshot}'"
-	" UNION ALL SELECT format('%s is %s.', oid::regclass,"
-	"  CASE relkind WHEN 'm' THEN 'a materialized view' ELSE 'unlogged' END)"
-	" FROM pg_class WHERE oid = $1 AND (relkind = 'm' OR relpersistence = 'u')";
+	" UNION ALL SELECT format('%s is a materialized view.', oid::regclass)"
+	" FROM pg_class WHERE oid = $1 AND relkind = 'm'";
 
 static List *
 local_relations(Oid extension)
@@ -88,13 +91,24 @@ find_objection(List *objects)
 		if (found != NIL)
 			return linitial(found);
 	}
+	if (paxos_conversion_unlogged(objects) != NIL && !paxos_version_reached(PAXOS_VERSION_1_5))
+		return "One of them is unlogged, which needs version 1.5 on all members.";
 	found = objects != NIL ? paxos_find_obstacles_here(&(PaxosConversion){objects}) : NIL;
 	return found == NIL ? NULL
 						: psprintf("For %s, %s.", ((PaxosObstacle *) linitial(found))->object,
 								   ((PaxosObstacle *) linitial(found))->error->message);
 }
 
-/* NIL, with a warning, if they have to stay local. */
+static void
+reject_tables(Oid extension, const char *objection, const char *hint)
+{
+	ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("the tables of extension \"%s\" cannot be replicated",
+						   get_extension_name(extension)),
+					errdetail_internal("%s", objection), hint != NULL ? errhint("%s", hint) : 0));
+}
+
+/* Before version 1.5, such tables stayed local.  A session that asks for that can still update their extension. */
 static List *
 convertible_relations(Oid extension)
 {
@@ -104,16 +118,10 @@ convertible_relations(Oid extension)
 	if (objection == NULL)
 		return objects;
 	if (paxos_extension_has_consensus_tables(extension))
-		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("the new tables of extension \"%s\" cannot be replicated",
-							   get_extension_name(extension)),
-						errdetail_internal("%s", objection)));
-	ereport(
-		WARNING,
-		(errmsg("the tables of extension \"%s\" are not replicated", get_extension_name(extension)),
-		 errdetail_internal("%s", objection),
-		 errhint("Their rows stay on the node that writes them.  Use the extension through one "
-				 "node only.")));
+		reject_tables(extension, objection, NULL);
+	if (paxos_expects_all_nodes())
+		reject_tables(extension, objection,
+					  "SET paxos.ddl = tables to keep their rows on the node that writes them.");
 	return NIL;
 }
 
@@ -160,8 +168,28 @@ warns_of_replicated_member(Oid extension)
 	return false;
 }
 
+static void
+check_for_conversion(void *arg)
+{
+	Oid extension = *(Oid *) arg;
+	char *volatile objection = NULL;
+	ListCell *lc;
+
+	PAXOS_TRIAL(); /* for the locks */
+	{
+		foreach (lc, paxos_extension_tables(extension))
+			LockRelationOid(lfirst_oid(lc), ShareUpdateExclusiveLock);
+		objection = find_objection(local_relations(extension));
+	}
+	PAXOS_END_TRIAL();
+	if (objection != NULL)
+		reject_tables(
+			extension, objection,
+			"Drop the extension.  Afterwards, SET paxos.ddl = tables to create it on one node.");
+}
+
 List *
-paxos_extensions_to_convert(void)
+paxos_extensions_to_convert(List **obstacles)
 {
 	List *objects = NIL;
 	ListCell *lc;
@@ -170,21 +198,21 @@ paxos_extensions_to_convert(void)
 	{
 		Oid extension = lfirst_oid(lc);
 		PaxosConverted *object = palloc0(sizeof(PaxosConverted));
-		List *volatile relations = NIL;
-		ListCell *lt;
+		PaxosObstacle *obstacle = palloc(sizeof(PaxosObstacle));
 
 		LockDatabaseObject(ExtensionRelationId, extension, 0, AccessShareLock);
 		if (warns_of_replicated_member(extension))
 			continue;
-		PAXOS_TRIAL(); /* for the locks */
-		{
-			foreach (lt, paxos_extension_tables(extension))
-				LockRelationOid(lfirst_oid(lt), ShareUpdateExclusiveLock);
-			relations = convertible_relations(extension);
-		}
-		PAXOS_END_TRIAL();
 		ObjectAddressSet(object->address, ExtensionRelationId, extension);
-		objects = list_concat(lappend(objects, object), relations);
+		objects = lappend(objects, object);
+		*obstacle = (PaxosObstacle){getObjectDescription(&object->address, false),
+									paxos_catch_error(check_for_conversion, &extension)};
+		if (obstacle->error == NULL)
+			objects = list_concat(objects, local_relations(extension));
+		else if (obstacle->error->sqlerrcode == ERRCODE_FEATURE_NOT_SUPPORTED)
+			*obstacles = lappend(*obstacles, obstacle);
+		else
+			ReThrowError(obstacle->error);
 	}
 	return objects;
 }

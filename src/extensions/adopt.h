@@ -10,10 +10,10 @@
 #include "command/command.h"
 
 /*
- * For the conversion of a database: the local extensions, with their tables and sequences, as a list of PaxosConverted *.  Warns of
- * tables that have to stay local.
+ * For the conversion of a database: the local extensions, with their tables and sequences, as a list of PaxosConverted *.  Appends
+ * a PaxosObstacle * for each whose tables cannot be replicated.
  */
-extern List *paxos_extensions_to_convert(void);
+extern List *paxos_extensions_to_convert(List **obstacles);
 
 /* Would that list have anything? */
 extern bool paxos_has_extensions_to_convert(void);

@@ -25,6 +25,7 @@
 
 #include "base/command_text.h"
 #include "base/subtransaction.h"
+#include "convert/apply.h"
 #include "core/px_table.h"
 #include "ddl/apply/object.h"
 #include "ddl/apply/statement.h"
@@ -338,6 +339,7 @@ paxos_extension_restore(const PaxosObjectPart *part, bool was_local)
 	PaxosExtensionSource source = paxos_extension_source(part);
 	ObjectAddress extension = {ExtensionRelationId, InvalidOid, 0};
 	const char *comment;
+	ListCell *lc;
 
 	if (source.id == 0)
 		return;
@@ -348,6 +350,13 @@ paxos_extension_restore(const PaxosObjectPart *part, bool was_local)
 		paxos_object_changed(source.id, source.altered);
 	if (was_local)
 		paxos_extension_was_local(extension.objectId);
+
+	/* The script's tables are replaced, but its sequences can stay. */
+	foreach (lc, paxos_extension_members(extension.objectId))
+	{
+		if (paxos_object_is_sequence(lfirst(lc)))
+			paxos_make_logged(((ObjectAddress *) lfirst(lc))->objectId);
+	}
 	comment = list_nth(part->rest, REST_COMMENT);
 	paxos_ddl_run_statement(paxos_ddl_parse_one(comment, T_CommentStmt), comment);
 	remove_other_members(part, extension.objectId, restore_members(part, extension.objectId, false),

@@ -3,7 +3,7 @@
  *	  The tables and sequences of a replicated extension, at the slots of its commands.
  *
  * A script works on ordinary tables, and its rows can differ between nodes: it may call now(), or read a file.  So a step of its
- * own then makes each table an empty consensus table, and the origin's rows follow in the write set (extensions/adopt.c).
+ * own then makes each table an empty consensus table, which is always logged, and the origin's rows follow in the write set (extensions/adopt.c).
  * During an update script the tables are ordinary ones again, but keep their numbers.
  *
  * No state.
@@ -92,9 +92,12 @@ void
 paxos_extension_adopt_table(const PaxosDdlOp *op, const AlterTableStmt *stmt, int64 number)
 {
 	Oid relid = lock_member(op, stmt->relation);
+	ListCell *lc;
 
 	if (strcmp(paxos_extension_table_layout(relid), paxos_ddl_option(op, PAXOS_OPTION_LAYOUT)) != 0)
 		report_difference(op, stmt->relation);
+	foreach (lc, lcons_oid(relid, getOwnedSequences(relid)))
+		paxos_make_logged(lfirst_oid(lc));
 	if (has_storage(relid))
 	{
 		paxos_ddl_empty(relid);
@@ -112,6 +115,7 @@ paxos_extension_adopt_sequence(const PaxosDdlOp *op, const AlterSeqStmt *stmt, i
 	px_sequence_position position = {defGetInt64(linitial_node(DefElem, stmt->options)),
 									 paxos_ddl_option(op, PAXOS_OPTION_CALLED) != NULL};
 
+	paxos_make_logged(sequence.objectId);
 	paxos_ordered_create(sequence.objectId, &position);
 	if (paxos_converted_kind(&sequence) == PAXOS_CONVERTED_OBJECT)
 		paxos_object_record(number, &sequence, 0);

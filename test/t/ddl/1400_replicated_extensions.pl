@@ -45,6 +45,9 @@ my %files = (
 	  . q{CREATE TABLE extra (v text); INSERT INTO extra VALUES (random()::text);},
 	'queue.control' => "default_version = '1'\nrelocatable = true\n",
 	'queue--1.sql' => 'CREATE TABLE tick (id int PRIMARY KEY, seen txid_snapshot); CREATE TABLE consumer (name text)',
+	'cache.control' => "default_version = '1'\n",
+	'cache--1.sql' => 'CREATE UNLOGGED TABLE entry (id serial PRIMARY KEY, v text); CREATE UNLOGGED TABLE hit (entry int REFERENCES entry);'
+	  . 'CREATE UNLOGGED SEQUENCE round; INSERT INTO entry (v) VALUES (random()::text)',
 	'meddler.control' => "default_version = '1'\n",
 	'meddler--1.sql' => 'INSERT INTO kit.kind (id) VALUES (99)',
 	'mild.control' => "default_version = '1'\ntrusted = true\n",
@@ -55,7 +58,10 @@ install_files($full, %files);
 
 my $c = PaxosCluster->new(nodes => 3, builds => [ $full, $full, $bare, $full ]);
 my ($n1, $n2, $n3) = $c->nodes;
-$n1->sql($_) for 'SELECT paxos_replicate_database()', 'CREATE ROLE app LOGIN', 'CREATE ROLE reader', 'CREATE SCHEMA app AUTHORIZATION app';
+$n1->sql('CREATE EXTENSION queue');
+like($n1->sql('SELECT * FROM paxos_conversion_obstacles()'), qr/^extension queue.*txid_snapshot/, 'an extension can be an obstacle');
+$n1->fails('SELECT paxos_replicate_database()', '0A000', qr/extension queue/, '... to the conversion');
+$n1->sql($_) for 'DROP EXTENSION queue', 'SELECT paxos_replicate_database()', 'CREATE ROLE app LOGIN', 'CREATE ROLE reader', 'CREATE SCHEMA app AUTHORIZATION app';
 
 sub quietly
 {
@@ -85,8 +91,12 @@ is($n3->sql(q{SELECT nextval('ticket')}), 2, '... and a sequence');
 is($c->same_everywhere(q{SELECT string_agg(body, ' ' ORDER BY id) FROM note}, 'rows of users'), 'first second third',
 	"... and the script's foreign key has acted");
 
-like($n1->try('CREATE EXTENSION queue')->{err}, qr/WARNING.*tables of extension "queue" are not replicated.*txid_snapshot/s,
-	'transaction IDs keep the tables local');
+$n1->fails('CREATE EXTENSION queue', '0A000', qr/tables of extension "queue" cannot be replicated.*txid_snapshot.*paxos.ddl/s,
+	'transaction IDs cannot be replicated');
+quietly($n1, 'CREATE EXTENSION cache SCHEMA public');
+quietly($n2, q{INSERT INTO entry (v) VALUES (nextval('round')); INSERT INTO hit VALUES (2)});
+my $cached = q{SELECT count(*) FROM pg_class WHERE relpersistence = 'u' AND relnamespace = 'public'::regnamespace; SELECT relreplident FROM pg_class WHERE relname = 'hit'; TABLE hit; TABLE entry ORDER BY 1};
+like($c->same_everywhere($cached, 'unlogged tables'), qr/\A0\nf\n2\n1\|.*\n2\|1\z/, '... are logged and replicated');
 $n1->fails('CREATE EXTENSION meddler', '0A000', qr/script of an extension/, "a script cannot write another's consensus table");
 $n1->fails('CREATE EXTENSION mild SCHEMA app', '42501', qr/permission denied/, 'an ordinary role needs CREATE', user => 'app');
 $n1->sql('GRANT CREATE ON DATABASE postgres TO app');
@@ -142,12 +152,14 @@ my $n4 = $c->add_newcomer('four', cut => -1);
 quietly($n4, q{INSERT INTO kind (id, name) VALUES (4, 'four')}, q{INSERT INTO note (kind, body) VALUES (4, 'fourth')});
 $c->same_everywhere("$rows; $members", 'a newcomer, whose script has made other columns');
 same_dumps($c, 'a newcomer');
+quietly($n4, q{INSERT INTO entry (v) VALUES (nextval('round'))});
+like($c->same_everywhere($cached, "a newcomer's unlogged tables"), qr/\A0\nf\n.*\n3\|2\z/s, '... are logged, too');
 
 $c->misses_the_log($n2, sub {
 	$c->await_leader;
 	quietly($n1, 'DROP OWNED BY reader', 'DROP ROLE reader', 'DROP OWNED BY app', 'CREATE EXTENSION hstore', 'DELETE FROM kind WHERE id = 4');
 });
-like($c->same_everywhere("$extensions; $members", 'a node that has missed the log'), qr/^hstore \S+, kit 2, queue 1\n/, '... drops and creates extensions');
+like($c->same_everywhere("$extensions; $members", 'a node that has missed the log'), qr/^cache 1, hstore \S+, kit 2\n/, '... drops and creates extensions');
 same_dumps($c, 'after a snapshot');
 
 # ---- dropping ----
@@ -158,7 +170,7 @@ $migration->query('BEGIN; CREATE TABLE item (id serial PRIMARY KEY, name citext 
 quietly($n2, 'DROP EXTENSION hstore');
 is($migration->end, '', 'a migration commits beside the DROP of an extension that it does not use');
 $n3->fails('DROP EXTENSION kit', '2BP01', qr/other objects depend/, 'an extension that is in use stays');
-quietly($n3, 'DROP EXTENSION kit, queue CASCADE');
+quietly($n3, 'DROP EXTENSION kit, cache CASCADE');
 is($c->same_everywhere(q{SELECT count(*) FROM paxos.tables WHERE relid::text ~ '^(kit|[0-9]|note|kind)'}, 'CASCADE'), 0, '... drops its tables');
 same_dumps($c, 'at the end');
 

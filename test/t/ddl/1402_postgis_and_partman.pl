@@ -44,7 +44,7 @@ quietly($n3, 'SELECT partman.run_maintenance()');
 my $partitions = q{SELECT count(*) FROM pg_inherits WHERE inhparent = 'hit'::regclass};
 is($c->same_everywhere($partitions, 'maintenance through another node'), 6, '... makes partitions');
 
-like($n1->try('CREATE EXTENSION pgq')->{err}, qr/WARNING.*tables of extension "pgq" are not replicated/, 'PgQ gets a warning');
+$n1->fails('CREATE EXTENSION pgq', '0A000', qr/tables of extension "pgq" cannot be replicated/, 'PgQ is rejected');
 
 my $n4 = $c->add_newcomer('four', cut => -1);
 quietly($n4, q{SELECT TopoGeo_AddLineString('net', 'SRID=4326;LINESTRING(0 1, 1 0)')}, q{SELECT CreateTopology('other', 910002)},
