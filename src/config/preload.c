@@ -20,6 +20,7 @@
 #include "base/shmem.h"
 #include "config/preload.h"
 #include "config/trial.h"
+#include "roles/other_database.h"
 
 /* Without postgresql.auto.conf, which PostgreSQL reads separately. */
 static const char *
@@ -108,8 +109,12 @@ void
 paxos_preload_utility(PaxosUtility *u)
 {
 	Node *statement = u->pstmt->utilityStmt;
+	bool alters_member = IsA(statement, AlterSystemStmt) && is_in_a_cluster();
 
-	if (IsA(statement, AlterSystemStmt) && is_in_a_cluster())
+	if (alters_member)
 		check_statement(((AlterSystemStmt *) statement)->setstmt);
 	paxos_utility_pass(u);
+	if (alters_member && u->context == PROCESS_UTILITY_TOPLEVEL && !paxos_is_meant_for_this_node())
+		ereport(NOTICE, (errmsg("ALTER SYSTEM changes this node only"),
+						 errhint("\"paxosctl config\" changes a setting on all members.")));
 }

@@ -30,6 +30,7 @@
 #include "ddl/catalog/object_use.h"
 #include "ddl/deparse/query.h"
 #include "ddl/deparse/table.h"
+#include "ddl/origin/clauses.h"
 #include "ddl/origin/retry.h"
 #include "ddl/origin/rewrite.h"
 #include "extensions/adopt.h"
@@ -302,6 +303,8 @@ paxos_extension_adopt(Oid extension, const PaxosDdlOp *script)
 		(void) paxos_deparse_consensus_table(relid, true); /* for what a snapshot would refuse */
 	}
 	objects = convertible_relations(extension);
+	if (objects != NIL && paxos_extension_tables(extension) != NIL)
+		paxos_ddl_check_tablespace(NULL);
 	foreach (lc, objects)
 	{
 		const ObjectAddress *object = &((PaxosConverted *) lfirst(lc))->address;

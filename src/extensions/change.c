@@ -198,7 +198,7 @@ drop(PaxosUtility *u, PaxosDdlOp *op, Change *change)
 		return send_command(u, op, paxos_queue_defined());
 	}
 
-	/* CASCADE that drops only local extensions and objects is a local statement, with a warning (hooks/unreplicated.c). */
+	/* CASCADE that drops only local extensions and objects is a local statement (hooks/unreplicated.c). */
 	change->is_local =
 		stmt->behavior == DROP_CASCADE && op->n_objects == 0 && paxos_object_try(op) != NULL;
 	return change->is_local || send_command(u, op, defined);

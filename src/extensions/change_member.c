@@ -3,7 +3,7 @@
  *	  Statements about the members of a replicated extension, where they are issued.
  *
  * The statement is tried as it was typed, so PostgreSQL checks the privileges.  The command has the resulting state of each member
- * that has changed (extensions/member.c).  Changes that no state describes, such as RENAME, stay local and raise a warning
+ * that has changed (extensions/member.c).  Changes that no state describes, such as RENAME, are not replicated
  * (hooks/unreplicated.c).
  *
  * A node that joins runs the script, so an object can be added only if it is replicated by itself, and one that is taken out

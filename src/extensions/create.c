@@ -39,6 +39,7 @@
 #include "extensions/record.h"
 #include "extensions/script.h"
 #include "replicated/database.h"
+#include "replicated/one_node.h"
 #include "session/wait.h"
 #include "table_locks/object_lock.h"
 #include "tables/cascade.h"
@@ -221,6 +222,13 @@ paxos_extension_create_here(PaxosUtility *u)
 							!OidIsValid(get_extension_oid(name, true)) && paxos_extension_here() &&
 							paxos_member_here();
 
+	if (!OidIsValid(get_extension_oid(name, true)) && paxos_extension_here() &&
+		paxos_expects_all_nodes())
+		paxos_refuse_one_node(
+			"CREATE EXTENSION",
+			paxos_database_replicates_all_kinds()
+				? NULL
+				: "Version 1.2 has replicated the database, and paxos_replicate_database() has not been called again.");
 	paxos_utility_next(u);
 	if (is_meant_for_all)
 		ereport(WARNING,

@@ -92,9 +92,9 @@
 #include "logical/subscriber.h"
 #include "logical/subscription_ddl.h"
 #include "logical/unpublished.h"
-#include "prepared/prepare.h"
 #include "prepared/table.h"
 #include "privileges/change_built_in.h"
+#include "replicated/one_node.h"
 #include "roles/origin.h"
 #include "roles/other_database.h"
 #include "sequences/serial.h"
@@ -305,7 +305,7 @@ run_local_statement(PaxosUtility *u)
 	if (IsA(parse, VacuumStmt) && !RecoveryInProgress())
 		XLogFlush(GetLastImportantRecPtr() + 1);
 	if (!IsA(parse, VacuumStmt) && !IsA(parse, ClusterStmt) && !IsA(parse, ReindexStmt))
-		paxos_prepared_note_local();
+		paxos_note_one_node();
 	paxos_local_statement = true;
 	paxos_local_alter_run(u, IsA(parse, ReindexStmt) ? paxos_reindex_run : paxos_utility_next);
 }
@@ -386,7 +386,7 @@ route_statement(PaxosUtility *u)
 	Node *parse = u->pstmt->utilityStmt;
 	ObjectAddress subject;
 	List *parts;
-	bool warns;
+	bool refuses;
 
 	paxos_require_known_statement(parse);
 	if (paxos_alters_replicated_large_objects(parse))
@@ -426,13 +426,13 @@ route_statement(PaxosUtility *u)
 		show_to_others(u);
 		return;
 	}
-	warns = paxos_unreplicated_check(parse);
+	refuses = paxos_unreplicated_check(parse);
 	subject = paxos_unreplicated_subject(parse);
 	run_remaining(u);
 	paxos_unreplicated_check_result(parse, &subject);
 	check_extensions(parse);
-	if (warns)
-		paxos_unreplicated_warn(parse);
+	if (refuses)
+		paxos_unreplicated_refuse(parse);
 }
 
 /* The workers stop first, or the learner would cancel the statement for its locks as soon as anybody writes. */

@@ -52,6 +52,7 @@
 #include "guard/own_tables.h"
 #include "hooks/dependents.h"
 #include "hooks/statement.h"
+#include "hooks/unreplicated.h"
 #include "indexes/origin.h"
 #include "logical/decoding.h"
 #include "notify/capture.h"
@@ -289,6 +290,10 @@ explain(PaxosUtility *u)
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("cannot create a consensus table with EXPLAIN ANALYZE EXECUTE"),
 						errhint("Explain the prepared statement itself.")));
+	if (prepared != NULL)
+		paxos_unreplicated_check_table(prepared->rel, false);
+	if (stmt != NULL && !effective_am_is_paxos(stmt->into->accessMethod))
+		paxos_unreplicated_check_table(stmt->into->rel, stmt->if_not_exists);
 	if (stmt == NULL || !effective_am_is_paxos(stmt->into->accessMethod))
 		return false;
 	if (heap_by_default(stmt->into->accessMethod, stmt->into->rel))
@@ -783,10 +788,13 @@ paxos_handle_statement(PaxosUtility *u)
 				}
 
 				/* Of a local table: a local one, unless it says otherwise. */
-				if (stmt->partspec != NULL && stmt->accessMethod == NULL)
-					return false;
 				if (!OidIsValid(RangeVarGetRelid(parent, NoLock, true)))
 					return false; /* which PostgreSQL says */
+				if (stmt->partspec != NULL && stmt->accessMethod == NULL)
+				{
+					paxos_unreplicated_check_table(stmt->relation, stmt->if_not_exists);
+					return false;
+				}
 			}
 			if (heap_by_default(stmt->accessMethod, stmt->relation))
 			{
@@ -800,6 +808,7 @@ paxos_handle_statement(PaxosUtility *u)
 				paxos_ddl_create_table(u);
 				return true;
 			}
+			paxos_unreplicated_check_table(stmt->relation, stmt->if_not_exists);
 			if (u->context == PROCESS_UTILITY_TOPLEVEL && !IsTransactionBlock())
 				paxos_partition_release(u, stmt);
 			foreach (lc, stmt->inhRelations)
@@ -817,7 +826,10 @@ paxos_handle_statement(PaxosUtility *u)
 				into->accessMethod = pstrdup(DEFAULT_TABLE_ACCESS_METHOD);
 			}
 			if (!effective_am_is_paxos(into->accessMethod))
+			{
+				paxos_unreplicated_check_table(into->rel, stmt->if_not_exists);
 				return false;
+			}
 			if (stmt->objtype == OBJECT_MATVIEW)
 				paxos_matview_create(u, refresh_here);
 			else

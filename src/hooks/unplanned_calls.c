@@ -34,6 +34,7 @@
 #include "leases/advisory.h"
 #include "logical/decoding.h"
 #include "logical/message.h"
+#include "replicated/one_node.h"
 #include "sequences/calls.h"
 
 /* ------------------------------------------------------------------
@@ -191,6 +192,14 @@ check_builtin(Oid function)
 
 	/* The call may also be in a plan that is older than the extension's functions. */
 	ResetPlanCache();
+	if (!locks && paxos_expects_all_nodes())
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("%s() would take effect on this node only", get_func_name(function)),
+			 errdetail("The call is not part of a query or of an argument of CALL or EXECUTE."),
+			 errhint(
+				 "Move the call into a function written in SQL or PL/pgSQL.  " PAXOS_HINT_ONE_NODE)));
 	ereport(locks ? ERROR : WARNING,
 			(errcode(locks ? ERRCODE_FEATURE_NOT_SUPPORTED : ERRCODE_WARNING),
 			 locks ? errmsg("%s() cannot acquire a cluster-wide lock in this context",

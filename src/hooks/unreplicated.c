@@ -1,11 +1,11 @@
 /*
  * unreplicated.c
- *	  In a replicated database, DDL that is not replicated is rejected or raises a warning.
+ *	  In a replicated database, DDL that is not replicated is rejected.
  *
- * Creating an object that only this node would have is rejected.  Changing what every node has of its own, such as an
- * extension or a built-in function, is part of many installations, and raises a warning.  With paxos.ddl = tables the
- * user asks for a local effect, and gets neither.  But with any setting, such an object must stay as replicated definitions
- * have found it.
+ * That is DDL which creates an object that only this node would have, or changes what every node has of its own, such as a
+ * tablespace or a built-in function.  With paxos.ddl = tables the user asks for a local effect, and gets it.  An object that was
+ * created in this way can be altered and dropped without asking again.  With any setting, a built-in object or a member of an
+ * extension must stay as replicated definitions have found it.
  *
  * docs/sql-support.md classifies every command, and a test compares it with what happens.
  *
@@ -24,7 +24,9 @@
 #include "catalog/pg_statistic_ext_data.h"
 #include "catalog/pg_type.h"
 #include "commands/comment.h"
+#include "commands/dbcommands.h"
 #include "commands/extension.h"
+#include "commands/tablespace.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "parser/parse_type.h"
@@ -43,7 +45,10 @@
 #include "extensions/record.h"
 #include "gate/index_code.h"
 #include "gate/index_code_check.h"
+#include "hooks/statement.h"
 #include "hooks/unreplicated.h"
+#include "privileges/built_in.h"
+#include "replicated/one_node.h"
 #include "tables/object.h"
 #include "tables/table.h"
 
@@ -60,8 +65,7 @@ reject(const char *what, const char *reason)
 {
 	ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					errmsg("%s is not supported in a replicated database", what),
-					errdetail_internal("%s", reason),
-					errhint("SET paxos.ddl = tables to do this on one node only.")));
+					errdetail_internal("%s", reason), errhint(PAXOS_HINT_ONE_NODE)));
 }
 
 /* Migrations edit pg_enum, for example.  Other nodes could then not apply the rows that use the new label. */
@@ -70,15 +74,10 @@ paxos_unreplicated_check_catalog(Oid relid)
 {
 	if (!IsCatalogRelationOid(relid) || get_rel_relkind(relid) != RELKIND_RELATION ||
 		relid == StatisticRelationId || relid == StatisticExtDataRelationId || !superuser() ||
-		!paxos_replicates_all_ddl())
+		!paxos_expects_all_nodes())
 		return;
-
-	/* These also hold what is local by nature, such as reltuples and other databases. */
-	if (relid != RelationRelationId && !IsSharedRelation(relid))
-		reject(psprintf("changing system catalog %s directly", get_rel_name(relid)),
-			   "Only DDL statements are replicated.");
-	ereport(WARNING, (errmsg("system catalog %s is changed on this node only", get_rel_name(relid)),
-					  errhint("Use DDL statements to change all nodes.")));
+	reject(psprintf("changing system catalog %s directly", get_rel_name(relid)),
+		   "Only DDL statements are replicated.");
 }
 
 /* InvalidOid also for this one, which the manual has updated on each node. */
@@ -320,13 +319,113 @@ check_multiranges(const GrantStmt *stmt)
 	}
 }
 
+/* Such objects are created on each node, so others of their name are likely to exist. */
+static bool
+is_per_node(ObjectType type)
+{
+	return type == OBJECT_TABLESPACE || type == OBJECT_LANGUAGE || type == OBJECT_ACCESS_METHOD ||
+		   type == OBJECT_TRANSFORM;
+}
+
+/* With IF EXISTS, a statement can have nothing to drop. */
+static bool
+drops_any(const DropStmt *stmt)
+{
+	ListCell *lc;
+
+	foreach (lc, stmt->objects)
+	{
+		Relation none;
+
+		if (OidIsValid(
+				get_object_address(stmt->removeType, lfirst(lc), &none, AccessShareLock, true)
+					.objectId))
+			return true;
+	}
+	return false;
+}
+
+/* initdb pins most of its objects, but not the views and the text search configurations, for example. */
+static bool
+drops_built_in(const DropStmt *stmt)
+{
+	ObjectAddress object;
+	ListCell *lc;
+
+	foreach (lc, stmt->objects)
+	{
+		if (paxos_built_in_find(stmt->removeType, lfirst(lc), &object))
+			return true;
+	}
+	return false;
+}
+
+/* The row type of a consensus table, for example. */
+static bool
+is_derived_type(const CommentStmt *stmt)
+{
+	ObjectAddress type;
+
+	return stmt->objtype == OBJECT_TYPE && paxos_object_find(OBJECT_TYPE, stmt->object, &type) &&
+		   paxos_object_place(&type, &(int64){0}) != PAXOS_PLACE_LOCAL;
+}
+
+static bool
+changes_per_node_object(Node *stmt)
+{
+	switch (nodeTag(stmt))
+	{
+		case T_CreateTableSpaceStmt:
+		case T_AlterTableSpaceOptionsStmt:
+			return true;
+		case T_DropTableSpaceStmt:
+			return OidIsValid(
+				get_tablespace_oid(((DropTableSpaceStmt *) stmt)->tablespacename, true));
+		case T_DropStmt:
+			return is_per_node(((DropStmt *) stmt)->removeType) ? drops_any((DropStmt *) stmt)
+																: drops_built_in((DropStmt *) stmt);
+		case T_RenameStmt:
+			return is_per_node(((RenameStmt *) stmt)->renameType);
+		case T_AlterOwnerStmt:
+			return is_per_node(((AlterOwnerStmt *) stmt)->objectType);
+		case T_CommentStmt:
+			return is_per_node(((CommentStmt *) stmt)->objtype) ||
+				   is_derived_type((CommentStmt *) stmt) ||
+				   (((CommentStmt *) stmt)->objtype == OBJECT_DATABASE &&
+					get_database_oid(strVal(((CommentStmt *) stmt)->object), true) == MyDatabaseId);
+		default:
+			return false;
+	}
+}
+
+/* Other databases are local, and so are their privileges. */
+static bool
+changes_privileges(Node *stmt)
+{
+	return IsA(stmt, GrantStmt) && ((GrantStmt *) stmt)->objtype != OBJECT_DATABASE &&
+		   changes_lasting_privileges((GrantStmt *) stmt);
+}
+
+static bool
+creates_lasting_object(Node *stmt)
+{
+	ObjectType type;
+	Node *name;
+
+	return !IsA(stmt, CreateTableAsStmt) && paxos_object_made_by(stmt, &type, &name) &&
+		   !paxos_changes_nothing_local(stmt);
+}
+
 bool
 paxos_unreplicated_check(Node *stmt)
 {
 	if (IsA(stmt, GrantStmt))
 		check_multiranges((GrantStmt *) stmt);
-	if (!paxos_utility_is_ddl(stmt) || !paxos_replicates_all_ddl())
+	if (!paxos_utility_is_ddl(stmt) || !paxos_expects_all_nodes())
 		return false;
+	if (paxos_ddl_scope == PAXOS_DDL_TABLES && creates_lasting_object(stmt))
+		paxos_refuse_one_node(CreateCommandName(stmt),
+							  "The default of paxos.ddl for this database is \"tables\".");
 	if (paxos_statement_treatment(nodeTag(stmt)) == PAXOS_KIND_REJECTED)
 		reject(CreateCommandName(stmt), NEEDS_LIBRARY);
 	for (int i = 0; i < lengthof(need_upgrade); i++)
@@ -336,16 +435,33 @@ paxos_unreplicated_check(Node *stmt)
 	}
 	if (IsA(stmt, DefineStmt) && ((DefineStmt *) stmt)->kind == OBJECT_TYPE)
 		reject("creating a base type", NEEDS_LIBRARY);
-	return changes_extension(stmt) || changes_installed_object(stmt) ||
-		   changes_installed_relation(stmt) ||
-		   (IsA(stmt, GrantStmt) && changes_lasting_privileges((GrantStmt *) stmt));
+
+	/* No rollback would undo what these do to files. */
+	if ((IsA(stmt, CreateTableSpaceStmt) || IsA(stmt, DropTableSpaceStmt)) &&
+		changes_per_node_object(stmt))
+		paxos_unreplicated_refuse(stmt);
+	return changes_per_node_object(stmt) || changes_extension(stmt) ||
+		   changes_installed_object(stmt) || changes_installed_relation(stmt) ||
+		   changes_privileges(stmt);
 }
 
 void
-paxos_unreplicated_warn(Node *stmt)
+paxos_unreplicated_refuse(Node *stmt)
 {
-	ereport(WARNING,
-			(errmsg("%s changes objects that are not replicated, on this node only",
-					CreateCommandName(stmt)),
-			 errhint("Repeat the change on the other nodes, and on those that join later.")));
+	paxos_refuse_one_node(CreateCommandName(stmt),
+						  "Such a change of this object is not replicated.");
+}
+
+void
+paxos_unreplicated_check_table(const RangeVar *name, bool if_not_exists)
+{
+	Oid nsp;
+
+	if (name->relpersistence == RELPERSISTENCE_TEMP || !paxos_expects_all_nodes())
+		return;
+	nsp = RangeVarGetCreationNamespace(name);
+	if (!isAnyTempNamespace(nsp) &&
+		!(if_not_exists && OidIsValid(get_relname_relid(name->relname, nsp))))
+		paxos_refuse_one_node(psprintf("creating \"%s\"", name->relname),
+							  "Only tables with the access method paxos are replicated.");
 }

@@ -1,6 +1,6 @@
 /*
  * unreplicated.h
- *	  In a replicated database, DDL that is not replicated is rejected or raises a warning.
+ *	  In a replicated database, DDL that is not replicated is rejected.
  */
 #ifndef PAXOS_HOOKS_UNREPLICATED_H
 #define PAXOS_HOOKS_UNREPLICATED_H
@@ -8,9 +8,15 @@
 #include "catalog/objectaddress.h"
 #include "nodes/nodes.h"
 
-/* Call this for a statement that is not about a replicated object.  If it returns true, warn when that has succeeded. */
+/*
+ * Call this for a statement that is not about a replicated object.  If it returns true, call the second function when that has
+ * succeeded, so that PostgreSQL's errors come first.
+ */
 extern bool paxos_unreplicated_check(Node *stmt);
-extern void paxos_unreplicated_warn(Node *stmt);
+extern void paxos_unreplicated_refuse(Node *stmt) pg_attribute_noreturn();
+
+/* Before a table or materialized view is created that is no consensus table. */
+extern void paxos_unreplicated_check_table(const RangeVar *name, bool if_not_exists);
 
 /* Before such a statement: the object that it redefines, if any.  Afterwards: an error if that must stay as it was. */
 extern ObjectAddress paxos_unreplicated_subject(Node *stmt);

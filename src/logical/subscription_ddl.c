@@ -16,6 +16,7 @@
 #include "access/xact.h"
 #include "catalog/pg_subscription.h"
 #include "catalog/pg_subscription_rel.h"
+#include "commands/defrem.h"
 #include "common/pg_prng.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
@@ -28,7 +29,6 @@
 #include "base/utility.h"
 #include "base/version.h"
 #include "ddl/origin/members.h"
-#include "ddl/origin/object_statement.h"
 #include "ddl/origin/propagate.h"
 #include "logical/copy_slots.h"
 #include "logical/progress.h"
@@ -37,6 +37,7 @@
 #include "logical/subscription_ddl.h"
 #include "logical/subscription_send.h"
 #include "logical/workers.h"
+#include "replicated/one_node.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
 #include "writeset/extra_rows.h"
@@ -123,8 +124,8 @@ add_tables(Oid oid, int64 id)
 	}
 }
 
-/* A local subscription becomes a replicated one, held by this node.  Returns false, with a warning, if it cannot. */
-static bool
+/* A local subscription becomes a replicated one, held by this node.  Returns NULL, or why it cannot. */
+static const char *
 replicate(Oid oid, XLogRecPtr position)
 {
 	PaxosSubscription s = {.id = pg_prng_int64(&pg_global_prng_state) & PG_INT64_MAX,
@@ -135,16 +136,13 @@ replicate(Oid oid, XLogRecPtr position)
 	paxos_subscription_describe(oid, &s);
 	reason = obstacle(oid, &s);
 	if (reason != NULL)
-	{
-		warn_of_local(s.name, reason);
-		return false;
-	}
+		return reason;
 	paxos_subscription_send(NULL, &s);
 	paxos_subscription_send_state(
 		PAXOS_PUT_STATE,
 		&(PaxosSubscriptionState){s.id, 0, SUBREL_STATE_READY, InvalidXLogRecPtr, position, ""});
 	add_tables(oid, s.id);
-	return true;
+	return NULL;
 }
 
 /* This node can lack the catalog row of a replicated subscription. */
@@ -158,18 +156,44 @@ reserve_name(const char *name)
 }
 
 static bool
+creates_slot(const CreateSubscriptionStmt *stmt)
+{
+	ListCell *lc;
+
+	foreach (lc, stmt->options)
+	{
+		DefElem *option = lfirst(lc);
+
+		if ((strcmp(option->defname, "connect") == 0 ||
+			 strcmp(option->defname, "create_slot") == 0) &&
+			!defGetBoolean(option))
+			return false;
+	}
+	return true;
+}
+
+static bool
 create(PaxosUtility *u, const char *name)
 {
+	const Subscription *created;
+	const char *reason;
+
 	reserve_name(name);
-	if (!paxos_replicates_all_ddl())
+	if (!paxos_expects_all_nodes())
 		return false;
 	paxos_version_require_oldest();
 	begin_change();
 	paxos_utility_next(u);
 	CommandCounterIncrement();
-	if (!replicate(get_subscription_oid(name, false), InvalidXLogRecPtr))
-		paxos_writeset_local();
-	return true;
+	created = GetSubscription(get_subscription_oid(name, false), false);
+	reason = replicate(created->oid, InvalidXLogRecPtr);
+	if (reason == NULL)
+		return true;
+
+	/* The rollback would leave it on the publisher. */
+	if (creates_slot((CreateSubscriptionStmt *) u->pstmt->utilityStmt))
+		paxos_copy_slots_drop(created, list_make1(created->slotname));
+	paxos_refuse_one_node("CREATE SUBSCRIPTION", reason);
 }
 
 /* ---- an existing one ---- */
@@ -402,6 +426,7 @@ convert(Oid oid)
 {
 	XLogRecPtr position;
 	List *entries = NIL;
+	const char *reason;
 	ListCell *lc;
 
 	begin_change();
@@ -419,8 +444,12 @@ convert(Oid oid)
 		entry->lsn = InvalidXLogRecPtr;
 		entries = lappend(entries, entry);
 	}
-	if (!replicate(oid, position))
+	reason = replicate(oid, position);
+	if (reason != NULL)
+	{
+		warn_of_local(get_subscription_name(oid, false), reason);
 		return;
+	}
 	foreach (lc, entries)
 	{
 		PaxosSetRow row = paxos_logical_progress_row(lfirst(lc), "");

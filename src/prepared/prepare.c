@@ -43,6 +43,7 @@
 #include "prepared/prepare.h"
 #include "prepared/table.h"
 #include "replicated/database.h"
+#include "replicated/one_node.h"
 #include "replicated/pins.h"
 #include "tables/table.h"
 #include "writeset/capture.h"
@@ -57,14 +58,7 @@ typedef struct Locks
 	bool advisory;
 } Locks;
 
-static LocalTransactionId local_in = InvalidLocalTransactionId;
 static bool keeps_settings = false;
-
-void
-paxos_prepared_note_local(void)
-{
-	local_in = PaxosMyTransaction();
-}
 
 /* ---- what the transaction has used ---- */
 
@@ -182,8 +176,8 @@ report_duplicate(const char *gid)
 static void
 check_nothing_local(const Locks *locks)
 {
-	if (OidIsValid(locks->local_table) || paxos_capture_local() ||
-		local_in == PaxosMyTransaction() || has_changed_local_large_objects())
+	if (OidIsValid(locks->local_table) || paxos_capture_local() || paxos_has_changed_one_node() ||
+		has_changed_local_large_objects())
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot PREPARE a transaction that has used consensus tables and changed "

@@ -10,9 +10,6 @@
 /* For hooks/chains.c.  It passes on what is left to PostgreSQL, and a ROLLBACK in the place of PREPARE TRANSACTION. */
 extern void paxos_prepared_statement(PaxosUtility *u);
 
-/* The transaction has changed catalogs of this node in a way that no write set knows of. */
-extern void paxos_prepared_note_local(void);
-
 extern void paxos_prepared_at_abort(void);
 
 #endif /* PAXOS_PREPARED_PREPARE_H */

@@ -43,8 +43,10 @@
 #include "ddl/catalog/object_name.h"
 #include "ddl/origin/members.h"
 #include "ddl/origin/propagate.h"
+#include "ddl/origin/restore.h"
 #include "ddl/origin/transaction.h"
 #include "large_objects/capture.h"
+#include "replicated/one_node.h"
 #include "replicated/server.h"
 #include "roles/bootstrap.h"
 #include "roles/catalog_read.h"
@@ -199,9 +201,14 @@ entitle_admin_of(Statement *s, Oid group)
 	s->entitled |= OidIsValid(group) && is_admin_of_role(GetUserId(), group);
 }
 
+/* A dump repeats what each node has granted to the roles of the nodes. */
 static void
 notice_local(Statement *s, Oid role, const char *name)
 {
+	if (role != BOOTSTRAP_SUPERUSERID && !(paxos_restoring() && paxos_role_is_reserved(role)))
+		paxos_refuse_one_node(CreateCommandName(s->u->pstmt->utilityStmt),
+							  psprintf("Role \"%s\" is not replicated.", name));
+	paxos_note_one_node();
 	if (list_member_oid(s->local, role))
 		return;
 	s->local = lappend_oid(s->local, role);

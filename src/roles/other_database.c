@@ -6,8 +6,8 @@
  * statements in the session, with its password check and its audit, and the rest of the transaction sees their effect.  At the commit
  * the transaction is undone (roles/undo.c), and a worker repeats them in the replicated database (roles/delegate.c).
  *
- * That is impossible if the transaction has changed anything else.  It then changes this server, with a warning.  So does
- * CREATE DATABASE, wherever it is issued.  Whatever writes to a table or a catalog uses up a command ID, so the transaction has
+ * That is impossible if the transaction has changed anything else.  It then fails, like other statements that would change the
+ * replicated database on this node only.  CREATE DATABASE raises a warning.  Whatever writes to a table or a catalog uses up a command ID, so the transaction has
  * changed only roles if their statements have used up all of its IDs.  A write that was rolled back counts, too, unless
  * ROLLBACK TO has undone it before the next SAVEPOINT.
  *
@@ -29,6 +29,7 @@
 #include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "storage/proc.h"
+#include "utils/acl.h"
 #include "utils/fmgroids.h"
 #include "utils/guc_tables.h"
 #include "utils/memutils.h"
@@ -42,8 +43,10 @@
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "base/subtransaction.h"
+#include "privileges/built_in.h"
 #include "replicated/closed.h"
 #include "replicated/database.h"
+#include "replicated/one_node.h"
 #include "replicated/server.h"
 #include "roles/delegate.h"
 #include "roles/order.h"
@@ -71,7 +74,6 @@ typedef struct Statement
 	TransactionId xid; /* of its subtransaction */
 	const char *name;
 	StringInfo description;
-	bool warned;
 	int home; /* on a replicated server, a cluster; else -1 */
 } Statement;
 
@@ -141,7 +143,7 @@ ask_databases(Transaction *t, int wait_ms)
 	}
 }
 
-/* It does not wait for a worker: most callers only give a warning. */
+/* It does not wait for a worker: most callers do not need the answer yet. */
 static List *
 replicated_databases(void)
 {
@@ -213,16 +215,17 @@ obstacle(const Transaction *t)
 			   : NULL;
 }
 
-/* The statement and the context of a message can contain a password. */
+/* A database that could not be asked may turn out not to be replicated.  The statement and the context can contain a password. */
 static void
-warn(const Transaction *t, Statement *s)
+refuse_obstacle(Transaction *t, const Statement *s)
 {
-	if (!s->warned)
-		ereport(WARNING,
-				(errmsg("%s takes effect on this node only", s->name),
+	ask_databases(t, paxos_statement_timeout_ms);
+	if (t->databases != NIL && obstacle(t) != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("%s would take effect on this node only", s->name),
 				 errdetail_internal("%s", obstacle(t)), hint_to_issue_in(linitial(t->databases)),
 				 errhidestmt(true), errhidecontext(true)));
-	s->warned = true;
 }
 
 /* The undoing has ended a SET LOCAL that may have kept the statement out of the log. */
@@ -356,16 +359,9 @@ end_transaction(Transaction *t, const List *statements, bool prepares)
 		send_home(t, statements, prepares);
 		return;
 	}
-	if (obstacle(t) == NULL)
-		ask_databases(t, paxos_statement_timeout_ms);
+	refuse_obstacle(t, linitial(statements));
 	if (t->databases == NIL)
 		return;
-	if (obstacle(t) != NULL)
-	{
-		foreach (lc, statements)
-			warn(t, lfirst(lc));
-		return;
-	}
 	if (prepares)
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("cannot PREPARE a transaction that has changed replicated roles"),
@@ -531,26 +527,75 @@ role_statement(PaxosUtility *u, int home)
 	t->statements = lappend(t->statements, s);
 	MemoryContextSwitchTo(caller);
 	if (home < 0 && obstacle(t) != NULL)
-		warn(t, s);
+		refuse_obstacle(t, s);
 }
 
-/* They are about the objects of this database, but also change the owners and privileges of all databases. */
+static void
+refuse_from_here(const char *what, Oid database)
+{
+	ListCell *lc;
+
+	ask_databases(current_transaction(), paxos_statement_timeout_ms);
+	foreach (lc, replicated_databases())
+	{
+		if (!OidIsValid(database) || ((const Database *) lfirst(lc))->oid == database)
+			ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+							errmsg("%s would change on this node only", what),
+							hint_to_issue_in(lfirst(lc))));
+	}
+}
+
+static char *
+parameter_privileges(void)
+{
+	StringInfo states = makeStringInfo();
+	ListCell *lc;
+
+	foreach (lc, paxos_granted_parameters())
+		appendStringInfoString(states, paxos_parameter_state(lfirst(lc)));
+	return states->data;
+}
+
+/* They are about the objects of this database, but also change the owners and privileges of all databases and parameters. */
 static void
 owned_statement(PaxosUtility *u, const Database *d)
 {
 	HeapTuple before = row_of(d);
+	char *parameters = parameter_privileges();
 	HeapTuple after;
 
 	paxos_utility_pass(u);
 	CommandCounterIncrement();
 	after = row_of(d);
 	if (before != NULL && after != NULL && !ItemPointerEquals(&before->t_self, &after->t_self))
-		ereport(
-			WARNING,
-			(errmsg("the owner or privileges of database \"%s\" have changed on this node only",
-					name_of(d)),
-			 errhint(
-				 "Call paxos_replicate_database() in that database on this node to change all nodes.")));
+		refuse_from_here(psprintf("the owner or privileges of database \"%s\"", name_of(d)),
+						 d->oid);
+	if (strcmp(parameters, parameter_privileges()) != 0)
+		refuse_from_here("privileges on parameters", InvalidOid);
+}
+
+/* A further database has these options on all nodes (server/statements.c).  The tablespace is each node's own. */
+static void
+alter_database(PaxosUtility *u)
+{
+	const AlterDatabaseStmt *stmt = (AlterDatabaseStmt *) u->pstmt->utilityStmt;
+	Oid database = get_database_oid(stmt->dbname, true);
+	bool is_replicated = database == MyDatabaseId && paxos_database_replicated();
+	ListCell *lc;
+
+	if (database != MyDatabaseId && paxos_cluster_find(stmt->dbname) >= 0)
+	{
+		(void) replicated_databases();
+		ask_databases(current_transaction(), paxos_statement_timeout_ms);
+		foreach (lc, replicated_databases())
+			is_replicated |= ((const Database *) lfirst(lc))->oid == database;
+	}
+	if (is_replicated && !PaxosIsFurther(paxos_cluster_find(stmt->dbname)) &&
+		stmt->options != NIL && PaxosOwnsDatabase(database, GetUserId()) &&
+		strcmp(linitial_node(DefElem, stmt->options)->defname, "tablespace") != 0)
+		paxos_refuse_one_node("ALTER DATABASE",
+							  "These options of the database are not replicated.");
+	paxos_utility_pass(u);
 }
 
 /* One that paxos.database names is about to get a cluster of its own. */
@@ -609,9 +654,11 @@ is_delegated(Node *stmt, Oid database)
 static bool
 concerns_server(Node *stmt)
 {
-	return (IsA(stmt, CreatedbStmt) || is_delegated(stmt, InvalidOid)) && paxos_shared != NULL &&
-		   IsUnderPostmaster && !IsBinaryUpgrade && !creating_extension && !XactReadOnly &&
-		   !paxos_applying && !paxos_trying && !paxos_is_meant_for_this_node();
+	return (IsA(stmt, CreatedbStmt) ||
+			(IsA(stmt, AlterDatabaseStmt) && MyBackendType == B_BACKEND) ||
+			is_delegated(stmt, InvalidOid)) &&
+		   paxos_shared != NULL && IsUnderPostmaster && !IsBinaryUpgrade && !creating_extension &&
+		   !XactReadOnly && !paxos_applying && !paxos_trying && !paxos_is_meant_for_this_node();
 }
 
 /* A new node becomes a member before its snapshot is loaded. */
@@ -750,6 +797,11 @@ paxos_other_database_utility(PaxosUtility *u)
 	if (concerns_server(stmt) && IsA(stmt, CreatedbStmt))
 	{
 		create_database(u);
+		return;
+	}
+	if (IsA(stmt, AlterDatabaseStmt) && concerns_server(stmt))
+	{
+		alter_database(u);
 		return;
 	}
 	if (IsA(stmt, TransactionStmt))

@@ -61,6 +61,7 @@
 #include "extensions/record.h"
 #include "privileges/built_in.h"
 #include "privileges/grant.h"
+#include "replicated/one_node.h"
 #include "roles/owned.h"
 #include "tables/object.h"
 #include "tables/owned_sequences.h"
@@ -501,7 +502,6 @@ paxos_owned_execute(PaxosUtility *u, const List *roles)
 	paxos_local_alter_run(u, paxos_utility_next);
 	AtEOXact_GUC(true, nest_level);
 	foreach (lc, extensions)
-		ereport(WARNING,
-				(errmsg("extension \"%s\" is dropped on this node only", (char *) lfirst(lc)),
-				 errhint("Repeat the statement on every node, or run DROP EXTENSION on another.")));
+		paxos_refuse_one_node(psprintf("dropping extension \"%s\"", (char *) lfirst(lc)),
+							  "Only DROP EXTENSION drops a local extension on all nodes.");
 }

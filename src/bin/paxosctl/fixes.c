@@ -233,7 +233,7 @@ suggest_no_connection_limit(const Member *member)
 	const char *role = member->conninfo != NULL ? conninfo_value(member->conninfo, "user") : NULL;
 
 	suggest(FIX, NULL,
-			sql_on(member, "ALTER DATABASE %s CONNECTION LIMIT -1%s",
+			sql_on(member, "SET paxos.ddl = tables; ALTER DATABASE %s CONNECTION LIMIT -1%s",
 				   quote_name(PQdb(session_of(member))),
 				   role != NULL ? format("; ALTER ROLE %s CONNECTION LIMIT -1", quote_name(role))
 								: ""));
@@ -270,7 +270,8 @@ suggest_for_connection(const Member *from, const Member *to, const char *error)
 		suggest(FIX, "to set the password that is in the other members' password files",
 				sql_on(to, "\\password %s", quote_name(role)));
 	else if (mentions(error, "not permitted to log in") && role != NULL)
-		suggest(FIX, NULL, sql_on(to, "ALTER ROLE %s LOGIN", quote_name(role)));
+		suggest(FIX, NULL,
+				sql_on(to, "SET paxos.ddl = tables; ALTER ROLE %s LOGIN", quote_name(role)));
 	else if (is_tls_error(error))
 		suggest(CHECK, "to see which certificates it uses", sql_on(to, "\\dconfig ssl*"));
 	else

@@ -74,6 +74,7 @@
 #include "ddl/deparse/table.h"
 #include "ddl/deparse/table_query.h"
 #include "ddl/deparse/table_rules.h"
+#include "replicated/one_node.h"
 #include "sequences/catalog.h"
 #include "sequences/ordered_catalog.h"
 #include "tables/cascade.h"
@@ -577,9 +578,13 @@ paxos_ddl_warn_of_default(const char *column, Node *expr)
 {
 	Oid sequence;
 
-	if (find_named_as_text(expr, &sequence))
-		ereport(
-			WARNING,
+	if (!find_named_as_text(expr, &sequence))
+		return;
+	if (paxos_expects_all_nodes())
+		paxos_refuse_one_node(
+			psprintf("drawing from sequence \"%s\"", get_rel_name(sequence)),
+			psprintf("The default of column \"%s\" names it, but it is not replicated.", column));
+	ereport(WARNING,
 			(errmsg("the default of column \"%s\" draws from sequence \"%s\", which is local to "
 					"this node",
 					column, get_rel_name(sequence)),

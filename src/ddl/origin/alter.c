@@ -79,6 +79,7 @@
 #include "privileges/grant.h"
 #include "privileges/owner_privileges.h"
 #include "replicated/database.h"
+#include "replicated/one_node.h"
 #include "sequences/apply.h"
 #include "sequences/origin.h"
 #include "tables/foreign_key.h"
@@ -378,6 +379,9 @@ set_access_method(PaxosAlter *s, const char *method)
 				 errmsg("table \"%s\" has foreign keys to or from consensus tables", s->name),
 				 errhint("Drop them first.")));
 	paxos_object_check_leave(s->table, false, PAXOS_VERSION_1_2);
+	if (paxos_expects_all_nodes())
+		paxos_refuse_one_node(psprintf("a later write to \"%s\"", s->name),
+							  "SET ACCESS METHOD heap gives each node a table of its own.");
 	s->op.kind = PAXOS_DDL_LEAVE;
 	appendStringInfo(&s->sql, "ALTER TABLE %s SET ACCESS METHOD heap", paxos_alter_qualified(s));
 	return paxos_alter_send(s, CMDTAG_ALTER_TABLE);

@@ -10,20 +10,36 @@
 #include "catalog/pg_class.h"
 #include "commands/tablespace.h"
 #include "miscadmin.h"
+#include "utils/guc.h"
 #include "utils/lsyscache.h"
 
 #include "ddl/deparse/table_rules.h"
 #include "ddl/origin/clauses.h"
+#include "replicated/one_node.h"
 #include "tables/table.h"
 
 /* The catalogs do not record the default tablespace, so its name is never sent. */
 void
 paxos_ddl_check_tablespace(const char *name)
 {
+	const char *setting = GetConfigOption("default_tablespace", false, false);
+	Oid by_default;
+
 	if (name != NULL && get_tablespace_oid(name, false) != MyDatabaseTableSpace)
 		paxos_ddl_not_supported(
 			"a tablespace",
 			"Tablespaces are local to a node.  Use the database's default tablespace.");
+
+	/* PostgreSQL, too, passes over a default that does not exist. */
+	by_default = name == NULL ? get_tablespace_oid(setting, true) : InvalidOid;
+	if (OidIsValid(by_default) && by_default != MyDatabaseTableSpace)
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("default_tablespace \"%s\" is not supported for consensus tables", setting),
+			 errdetail("Tablespaces are local to a node."),
+			 errhint(
+				 "SET default_tablespace = '', or restore with --no-tablespaces.  " PAXOS_HINT_ONE_NODE)));
 }
 
 /* What can be seen in the statement before it is tried. */
@@ -33,7 +49,14 @@ paxos_ddl_check_constraint_clauses(List *constraints)
 	ListCell *lc;
 
 	foreach (lc, constraints)
-		paxos_ddl_check_tablespace(lfirst_node(Constraint, lc)->indexspace);
+	{
+		const Constraint *c = lfirst_node(Constraint, lc);
+
+		if ((c->contype == CONSTR_PRIMARY || c->contype == CONSTR_UNIQUE ||
+			 c->contype == CONSTR_EXCLUSION) &&
+			c->indexname == NULL)
+			paxos_ddl_check_tablespace(c->indexspace);
+	}
 }
 
 static void

@@ -17,7 +17,7 @@
 extern void paxos_ddl_check_constraint_clauses(List *constraints);
 extern void paxos_ddl_check_create_clauses(CreateStmt *stmt, bool partition);
 
-/* The same for a tablespace other than the database's default.  'name' can be NULL. */
+/* The same for a tablespace other than the database's default.  NULL stands for default_tablespace. */
 extern void paxos_ddl_check_tablespace(const char *name);
 
 /* The same for CREATE TABLE AS, which creates its table in schema 'nsp'. */

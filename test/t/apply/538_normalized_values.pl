@@ -38,7 +38,7 @@ $c->same_everywhere('SELECT x[1] FROM v', 'so is the lower bound of a vector');
 
 $n1->sql('CREATE TABLE q (x seg UNIQUE)');
 $n1->fails("COPY q FROM STDIN;\n1.2345678\n1.2345679\n\\.\n", '23505', qr/duplicate key/, 'an index sees the normalized value');
-$n1->sql(q{CREATE TABLE source (x seg GENERATED ALWAYS AS ('1.2345678') STORED) USING heap; INSERT INTO source DEFAULT VALUES});
+$n1->sql(q{SET paxos.ddl = tables; CREATE TABLE source (x seg GENERATED ALWAYS AS ('1.2345678') STORED) USING heap; RESET paxos.ddl; INSERT INTO source DEFAULT VALUES});
 $n1->fails(q{INSERT INTO q VALUES ('1.2345679'); INSERT INTO q TABLE source}, '23505', qr/duplicate key/, '... also that of a generated column of another table');
 
 my $SIGN = 'get_byte(float8send(x), 0)';
@@ -51,7 +51,7 @@ $n1->sql($_)
   for 'CREATE TABLE r (id int PRIMARY KEY, q text, x seg)', q{INSERT INTO r VALUES (1, '1.2345678', '1.2345678')},
   'ALTER TABLE r ALTER q TYPE seg USING q::seg', q{ALTER TABLE r ADD d seg DEFAULT '1.2345678'::text::seg},
   q{ALTER TABLE r ADD g seg GENERATED ALWAYS AS (seg_union(q, q)) STORED},
-  q{CREATE TABLE converted (q seg CHECK (seg_lower(q) < 1.234569)) USING heap; INSERT INTO converted VALUES ('1.2345678')}, 'ALTER TABLE converted SET ACCESS METHOD paxos';
+  q{SET paxos.ddl = tables; CREATE TABLE converted (q seg CHECK (seg_lower(q) < 1.234569)) USING heap; RESET paxos.ddl; INSERT INTO converted VALUES ('1.2345678')}, 'ALTER TABLE converted SET ACCESS METHOD paxos';
 my $NORMAL = 'SELECT DISTINCT seg_lower(unnest(ARRAY[q, d, g, x])) FROM r';
 is($c->same_everywhere($NORMAL, 'DDL and the fast path'), '1.23457', '... normalize, too');
 PaxosSchema::resync($c, $n2);
@@ -96,7 +96,7 @@ for (
 }
 
 my $UNROUNDED = claimed(q{timestamptz '2000-01-01 00:00:00.1'}, 'timestamptz(0)');
-$n1->sql($_) for 'CREATE EXTENSION moddatetime', 'CREATE TABLE touched (id int PRIMARY KEY, at timestamptz(0)) USING heap',
+$n1->sql($_) for 'CREATE EXTENSION moddatetime', 'SET paxos.ddl = tables; CREATE TABLE touched (id int PRIMARY KEY, at timestamptz(0)) USING heap; RESET paxos.ddl',
   "INSERT INTO touched VALUES (1, $UNROUNDED)", 'ALTER TABLE touched SET ACCESS METHOD paxos',
   'CREATE TRIGGER touch BEFORE UPDATE ON touched FOR EACH ROW EXECUTE FUNCTION moddatetime(at)', 'UPDATE touched SET id = 2', "INSERT INTO touched VALUES (3, $UNROUNDED)";
 is($c->same_everywhere(q{SELECT bool_and(at = date_trunc('second', at)) FROM touched}, 'a time that a trigger has not rounded'), 't', '... is rounded');
@@ -119,7 +119,7 @@ $n1->sql(<<'END', user => 'guest');
 CREATE FUNCTION by_guest(float8) RETURNS bool IMMUTABLE LANGUAGE plpgsql AS 'BEGIN ASSERT current_user = ''guest''; RETURN true; END';
 CREATE DOMAIN watched AS float8 CHECK (by_guest(VALUE));
 CREATE TABLE w (x watched, v int);
-CREATE TABLE local_rows USING heap AS SELECT '-NaN'::watched AS x;
+SET paxos.ddl = tables; CREATE TABLE local_rows USING heap AS SELECT '-NaN'::watched AS x; RESET paxos.ddl;
 INSERT INTO w VALUES (1, 1)
 END
 is($n1->try($_)->{err}, '', "no function of another role runs: $_") for 'UPDATE w SET x = l.x FROM local_rows l', 'CREATE TABLE copied AS TABLE local_rows';

@@ -146,7 +146,7 @@ $n2->sql('DROP TABLE dropped');
 is($n1->sql_after_barrier(q{SELECT to_regclass('dropped') IS NULL}), 't', 'another node drops a table during its initial copy');
 $old->sql('DROP TABLE dropped');
 
-$n1->sql('CREATE TABLE own (n int) USING heap; ALTER SUBSCRIPTION s ENABLE');
+$n1->sql('SET paxos.ddl = tables; CREATE TABLE own (n int) USING heap; RESET paxos.ddl; ALTER SUBSCRIPTION s ENABLE');
 $old->sql('CREATE TABLE own (n int); ALTER PUBLICATION p ADD TABLE own');
 $n1->sql('ALTER SUBSCRIPTION s REFRESH PUBLICATION');
 await_copies();

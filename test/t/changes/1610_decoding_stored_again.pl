@@ -114,7 +114,7 @@ is($c->same_everywhere('SELECT (SELECT count(*) FROM unit), count(*), sum(length
 
 # The other node has not had the table before.
 $_->sql(q{SELECT FROM pg_create_logical_replication_slot('feed' || current_setting('port'), 'test_decoding')}) for $n1, $n2;
-$n1->sql('CREATE TABLE seat (id int PRIMARY KEY) USING heap; INSERT INTO seat VALUES (1); ALTER TABLE seat SET ACCESS METHOD paxos');
+$n1->sql('SET paxos.ddl = tables; CREATE TABLE seat (id int PRIMARY KEY) USING heap; RESET paxos.ddl; INSERT INTO seat VALUES (1); ALTER TABLE seat SET ACCESS METHOD paxos');
 $c->await_equal;
 is(changes($_), 'table public.seat: INSERT: id[integer]:1', "node $_->{number} decodes the row of a converted table once") for $n1, $n2;
 $n1->sql(q{SELECT paxos_kv_put('colour', '1')});

@@ -102,11 +102,12 @@ $n2->fails($_, '42501', qr/permission denied/, "the password is hidden: $_", use
   for 'TABLE paxos.replicated_subscription', 'TABLE paxos.log_entry', 'SELECT subconninfo FROM pg_subscription';
 unlike($n2->sql('TABLE paxos.log') . $n2->log_since(0) =~ s/^.*STATEMENT:.*$//mgr, qr/sesame/, 'the descriptions of the log lack it');
 
-$n2->sql('CREATE TABLE own (n int) USING heap');
+$n2->sql('SET paxos.ddl = tables; CREATE TABLE own (n int) USING heap; RESET paxos.ddl');
 $old->sql('CREATE TABLE own (n int); CREATE PUBLICATION own FOR TABLE own');
 $n2->fails('ALTER SUBSCRIPTION s ADD PUBLICATION own', '0A000', qr/fills local table "own"/, 'it cannot get a local table');
 $n2->fails('BEGIN; ALTER SUBSCRIPTION s DISABLE; INSERT INTO own VALUES (1); COMMIT', '0A000', qr/local objects/, 'nor share a transaction with one');
-like($n2->try("CREATE SUBSCRIPTION own $FROM PUBLICATION own")->{err}, qr/WARNING: .*on this node only/, 'a subscription of local tables is local');
+$n2->fails("CREATE SUBSCRIPTION own $FROM PUBLICATION own", '0A000', qr/on this node only/, 'a subscription of local tables is local');
+$n2->sql("SET paxos.ddl = tables; CREATE SUBSCRIPTION own $FROM PUBLICATION own");    # which finds no slot left over
 is($n3->sql_after_barrier('SELECT subname FROM pg_subscription'), 's', '... and other nodes lack it');
 $n2->sql('DROP SUBSCRIPTION own; DROP TABLE own');
 

@@ -120,11 +120,11 @@ $n1->fails('ALTER FUNCTION shout OWNER TO app', '2BP01', qr/must belong to a sup
 $n1->fails('ALTER FUNCTION first_kind SECURITY DEFINER', '42501', qr/must be owner/, 'only the owner changes a member', user => 'app');
 $n1->fails('DROP TABLE also', '2BP01', qr/extension kit requires it/, 'a member is not dropped by itself');
 $n1->fails('ALTER TABLE kind RENAME name TO title', '0A000', qr/extension's .* depends on it/, "the script's columns keep their names");
-like($n1->try("BEGIN; $_; ROLLBACK")->{err}, qr/WARNING: .*on this node only/, "$_ warns")
+$n1->fails($_, '0A000', qr/on this node only/, "$_ is rejected")
   for 'ALTER VIEW kinds ALTER id SET DEFAULT 1', q{COMMENT ON COLUMN kinds.id IS 'key'};
 
 # These would make a member a replicated object, which a newcomer could not create beside the script's.
-like($n1->try('CREATE OR REPLACE VIEW kit.answer AS SELECT 1 AS v')->{err}, qr/WARNING: .*on this node only/, 'replacing a view warns');
+$n1->fails('CREATE OR REPLACE VIEW kit.answer AS SELECT 1 AS v', '0A000', qr/on this node only/, 'replacing a view is rejected');
 quietly($n1, 'CREATE OR REPLACE AGGREGATE kit.total(int) (SFUNC = int4pl, STYPE = int)', 'CREATE SCHEMA IF NOT EXISTS workshop');
 is($n2->sql(q{SELECT count(*) FROM paxos.objects WHERE identity ~ 'answer|total|workshop'}), 0, "members stay the script's");
 

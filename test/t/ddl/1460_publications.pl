@@ -80,7 +80,7 @@ SELECT pubname, tablename, attnames, rowfilter FROM pg_publication_tables WHERE 
 SQL
 PaxosLikePlain::same_dumps($c, 'after DDL');
 
-$n1->sql('CREATE TABLE here (id int) USING heap');
+$n1->sql('SET paxos.ddl = tables; CREATE TABLE here (id int) USING heap; RESET paxos.ddl');
 $n1->fails('ALTER PUBLICATION root ADD TABLE here', '0A000', qr/which is local to this node/, 'a replicated publication has no local table');
 $n1->sql('DROP TABLE here');
 

@@ -114,7 +114,7 @@ $n2->sql('CREATE TABLE whole (LIKE converted) PARTITION BY RANGE (id)');
 $n2->fails($_, '0A000', qr/not supported|cannot be replicated/, $_)
   for 'ALTER FOREIGN TABLE converted DROP title CASCADE', 'ALTER FOREIGN TABLE far.wide DISABLE TRIGGER same',
   'CREATE FOREIGN TABLE heir () INHERITS (copied) SERVER toy', 'CREATE FOREIGN TABLE counted (id serial) SERVER toy',
-  'CREATE TABLE heir () INHERITS (converted) USING heap', 'ALTER TABLE whole ATTACH PARTITION converted DEFAULT';
+  'SET paxos.ddl = tables; CREATE TABLE heir () INHERITS (converted) USING heap; RESET paxos.ddl', 'ALTER TABLE whole ATTACH PARTITION converted DEFAULT';
 $n2->sql('DROP TABLE whole');
 
 # Only those who can read pg_user_mapping find a password in the log.

@@ -16,6 +16,7 @@ use Test::More;
 my $c = PaxosCluster->new(nodes => 3);
 my ($n1, $n2, $n3) = $c->nodes;
 my $join = 'ALTER FUNCTION array_to_string(anyarray, text)';
+my $here = 'SET paxos.ddl = tables;';
 my $changed = qr/changed on this node/;
 
 # ---- converting ----
@@ -29,7 +30,7 @@ $n1->sql($_) for 'SELECT paxos_replicate_database()', 'CREATE ROLE app LOGIN', '
 
 # ---- volatility ----
 
-like($n1->try('ALTER FUNCTION to_char(timestamptz, text) IMMUTABLE')->{err}, qr/WARNING: .*on this node only/, 'the change warns');
+$n1->sql("$here ALTER FUNCTION to_char(timestamptz, text) IMMUTABLE");
 my $text = q{array_to_string(tags, ' ')};
 for my $sql (
 	"CREATE INDEX ON post (id) WHERE $text <> ''", "CREATE INDEX CONCURRENTLY ON post ($text)",
@@ -41,7 +42,7 @@ for my $sql (
 	$n1->fails($sql, '0A000', qr/array_to_string.*$changed/s, "$sql is rejected");
 }
 $n1->sql(q{CREATE FUNCTION day_of(timestamptz) RETURNS date IMMUTABLE LANGUAGE sql AS 'SELECT date($1)'}, user => 'app');
-$n1->sql('ALTER FUNCTION date(timestamptz) IMMUTABLE');
+$n1->sql("$here ALTER FUNCTION date(timestamptz) IMMUTABLE");
 $n1->fails('CREATE INDEX ON post (day_of(at))', '0A000', qr/not immutable/, "a call in an index's function is rejected", user => 'app');
 is($n1->try("CREATE VIEW joined AS SELECT $text FROM post")->{err}, '', 'a view does not mind volatility');
 
@@ -54,8 +55,8 @@ $n1->sql(q{SET TimeZone = 'Asia/Tokyo'; UPDATE post SET body = to_char(at, 'DD')
 $n1->sql(q{SET TimeZone = 'Asia/Tokyo'; ALTER TABLE post ALTER at TYPE text USING to_char(at, 'HH24')});
 is($c->same_everywhere('SELECT body, at FROM post', 'statements that call such a function'), '02|08', "... have the origin's result");
 
-$n1->sql("$join STABLE");
-$n1->sql('REVOKE EXECUTE ON ALL FUNCTIONS IN SCHEMA pg_catalog FROM app; ALTER FUNCTION lower(text) COST 2; VACUUM FULL pg_proc, pg_ts_dict');
+$n1->sql("$here $join STABLE");
+$n1->sql('REVOKE EXECUTE ON ALL FUNCTIONS IN SCHEMA pg_catalog FROM app; SET paxos.ddl = tables; ALTER FUNCTION lower(text) COST 2; VACUUM FULL pg_proc, pg_ts_dict');
 is($n1->try("ALTER TABLE post ADD CHECK ($text <> lower(lpad(body, 9)) AND jsonb_set('{}', '{a}', '1') IS NOT NULL);"
 	  . q{CREATE INDEX words ON post USING gin (to_tsvector('english', body))})->{err},
 	'', 'a function that is as before can be used, whatever its privileges and cost');
@@ -78,7 +79,8 @@ for (
 		'CREATE TEXT SEARCH CONFIGURATION mine (COPY = dutch)' ])
 {
 	my ($change, @definitions) = @$_;
-	like($n1->try($change)->{err}, qr/\AWARNING: .*on this node only/, "$change warns");
+	$n1->fails($change, '0A000', qr/on this node only/, "$change needs a request");
+	$n1->sql("$here $change");
 	$n1->fails($_, '0A000', $changed, "... and $_ is rejected") for @definitions;
 }
 

@@ -77,7 +77,7 @@ is($c->same_everywhere($settings, 'the settings'), $expected, '... are as they w
 
 # ---- other changes ----
 
-like($n1->try("BEGIN; $_; ROLLBACK")->{err}, qr/WARNING: .*on this node only/, "$_ warns")
+$n1->fails($_, '0A000', qr/on this node only/, "$_ is rejected")
   for 'ALTER OPERATOR FAMILY family USING btree ADD OPERATOR 3 === (int, int)', 'ALTER TYPE point SET (ANALYZE = NONE)',
   'CREATE RULE nothing AS ON INSERT TO answer DO INSTEAD NOTHING', 'GRANT CREATE ON TABLESPACE pg_default TO app',
   'CREATE OR REPLACE VIEW information_schema.information_schema_catalog_name AS SELECT NULL::information_schema.sql_identifier AS catalog_name';

@@ -61,7 +61,7 @@ my %refused = (fields => 'row type of a view', wrapped => 'contains the row type
 $n1->fails("CREATE TABLE refused (v $_)", '0A000', qr/$refused{$_}|paxos\.kv/, "a column cannot have the type $_") for sort keys %refused;
 $n1->sql('DROP DOMAIN wrapped');
 $n1->fails('ALTER TABLE a ADD c regconfig', '0A000', qr/regconfig/, 'nor can a source get such a column');
-$n1->fails('ALTER TABLE a SET ACCESS METHOD heap', '2BP01', qr/column a of table b/, 'a source stays replicated');
+$n1->fails('SET paxos.ddl = tables; ALTER TABLE a SET ACCESS METHOD heap', '2BP01', qr/column a of table b/, 'a source stays replicated');
 
 # ---- changes of the source ----
 

@@ -121,13 +121,13 @@ PaxosNotNull::like_plain($c, 'after joining');
 PaxosLikePlain::same_outcomes($c, "INSERT INTO drawn_heir VALUES (1, 1, NULL) RETURNING a\n" x 3);
 is($c->same_everywhere('SELECT count(*) FROM item WHERE note IS NULL', 'a row that violates a constraint'), 1, '... is still there');
 
-$n1->sql('CREATE TABLE single (a int) USING heap; INSERT INTO single VALUES (NULL); ALTER TABLE single ADD NOT NULL a NOT VALID',
+$n1->sql('SET paxos.ddl = tables; CREATE TABLE single (a int) USING heap; RESET paxos.ddl; INSERT INTO single VALUES (NULL); ALTER TABLE single ADD NOT NULL a NOT VALID',
 	database => $_) for 'postgres', 'plain';
 $n1->sql('ALTER TABLE single SET ACCESS METHOD paxos');
 is($c->same_everywhere('SELECT count(*) FROM single', 'such a row in a table that is converted by itself'), 1, '... is copied');
 
 # PostgreSQL avoids the names of all constraints in the schema.
-$n2->sql('CREATE TABLE local (a int) USING heap; '
+$n2->sql('SET paxos.ddl = tables; CREATE TABLE local (a int) USING heap; RESET paxos.ddl; '
 	  . join '; ', map { "ALTER TABLE local ADD CONSTRAINT ${_}_not_null CHECK (true)" } qw(v_a v_b v_c v_d u_a plain));
 for my $sql ('CREATE TABLE v (a int NOT NULL, b int, c int)', 'ALTER TABLE v ALTER b SET NOT NULL, ADD PRIMARY KEY (c), ADD d serial',
 	'ALTER TABLE u ADD NOT NULL a', 'CREATE DOMAIN plain AS int', 'ALTER DOMAIN plain SET NOT NULL')

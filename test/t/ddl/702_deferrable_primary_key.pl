@@ -67,7 +67,7 @@ like($sessions[0]->query('COMMIT') . $sessions[1]->answer, qr/ERROR/, 'only one 
 $n1->sql('INSERT INTO late VALUES (9, NULL)', database => 'plain');
 PaxosPlain::same_contents($c, 'afterwards');
 
-$n1->sql($_) for 'CREATE TABLE converted (id int PRIMARY KEY DEFERRABLE) USING heap',
+$n1->sql($_) for 'SET paxos.ddl = tables; CREATE TABLE converted (id int PRIMARY KEY DEFERRABLE) USING heap; RESET paxos.ddl',
   'INSERT INTO converted VALUES (1), (2)', 'ALTER TABLE converted SET ACCESS METHOD paxos';
 PaxosSchema::same_after_snapshot($c);
 $n3->sql('UPDATE converted SET id = id + 1');

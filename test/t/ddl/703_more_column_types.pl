@@ -64,7 +64,7 @@ $n1->fails($_, '0A000', qr/not supported|depends on an OID/, $_)
   q{CREATE TABLE never (c regconfig GENERATED ALWAYS AS ('english') STORED)}, 'CREATE INDEX ON page ((config::oid::int + 1))';
 PaxosPlain::same_contents($c, 'afterwards');
 
-$n1->sql($_) for 'CREATE TABLE converted (config regconfig) USING heap', q{INSERT INTO converted VALUES ('public.english')};
+$n1->sql($_) for 'SET paxos.ddl = tables; CREATE TABLE converted (config regconfig) USING heap; RESET paxos.ddl', q{INSERT INTO converted VALUES ('public.english')};
 $n1->fails('ALTER TABLE converted SET ACCESS METHOD paxos', '0A000', qr/only built-in/, 'a conversion checks the values');
 $n1->sql('ALTER TABLE listed ADD seen information_schema.time_stamp');
 $c->same_everywhere('SELECT DISTINCT seen FROM listed', 'the default of a domain is computed once');

@@ -42,7 +42,7 @@ $n1->sql('CREATE SEQUENCE unowned', %app);
 $n1->fails('ALTER SEQUENCE unowned OWNED BY nobody', '42601', qr/invalid OWNED BY/, 'a name other than NONE', %app);
 $n1->fails('ALTER SEQUENCE k OWNED BY invoice.no', '55000', qr/same owner/, "another role's table", %app);
 $n1->fails('ALTER SEQUENCE k OWNED BY NONE', '42501', qr/must be owner/, "another role's sequence", user => 'other');
-$n1->sql('CREATE TABLE here (id int) USING heap', %app);
+$n1->sql('SET paxos.ddl = tables; CREATE TABLE here (id int) USING heap; RESET paxos.ddl', %app);
 $n1->fails('ALTER SEQUENCE k OWNED BY here.id', '0A000', qr/local table/, 'a local table', %app);
 $n1->sql('DROP TABLE here');
 
@@ -67,10 +67,10 @@ is(everywhere(q{SELECT count(*) FROM paxos.object WHERE classid = 'pg_class'::re
 # What must not depend on a table cannot use its sequence.
 $n1->sql(q{CREATE SEQUENCE for_domain; CREATE DOMAIN numbered AS int DEFAULT nextval('for_domain'); CREATE SEQUENCE for_local});
 $n1->fails('ALTER SEQUENCE for_domain OWNED BY user_of_s.id', '0A000', qr/would depend on a consensus table/, 'a domain');
-$n2->sql(q{CREATE TABLE here (id int DEFAULT nextval('for_local')) USING heap});
+$n2->sql(q{SET paxos.ddl = tables; CREATE TABLE here (id int DEFAULT nextval('for_local')) USING heap; RESET paxos.ddl});
 $n1->fails('ALTER SEQUENCE for_local OWNED BY user_of_s.id', '55000', qr/of this node uses sequence/, 'a local table of another node');
 $n2->sql('DROP TABLE here');
-$n2->fails(q{CREATE TABLE here (id int DEFAULT nextval('invoice_no')) USING heap}, '0A000', qr/would depend/, 'a new local table');
+$n2->fails(q{SET paxos.ddl = tables; CREATE TABLE here (id int DEFAULT nextval('invoice_no')) USING heap; RESET paxos.ddl}, '0A000', qr/would depend/, 'a new local table');
 
 # Serial columns
 $n1->sql("CREATE TABLE $_ (id serial PRIMARY KEY, v int)", %app) for qw(a b c d e f g away);

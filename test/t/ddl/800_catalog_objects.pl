@@ -277,8 +277,9 @@ $c->same_everywhere('SELECT * FROM paxos.objects ORDER BY 1', 'the same objects'
 # ---- GRANT ON ALL ----
 
 $n1->sql('CREATE TABLE shared (id serial PRIMARY KEY); CREATE FUNCTION f() RETURNS int LANGUAGE sql RETURN 1');
-$n1->sql('CREATE TABLE mine () USING heap');
-like($n1->try('GRANT SELECT ON ALL TABLES IN SCHEMA public TO guest')->{err}, qr/WARNING: .*on this node only/, 'a local table among all');
+$n1->sql('SET paxos.ddl = tables; CREATE TABLE mine () USING heap; RESET paxos.ddl');
+$n1->fails('GRANT SELECT ON ALL TABLES IN SCHEMA public TO guest', '0A000', qr/on this node only/, 'a local table among all');
+$n1->sql('SET paxos.ddl = tables; GRANT SELECT ON ALL TABLES IN SCHEMA public TO guest');
 is($n1->sql(q{SELECT has_table_privilege('guest', 'mine', 'SELECT')}), 't', '... gets the privilege');
 unlike($n1->try("GRANT ALL ON ALL $_ IN SCHEMA public TO guest")->{err}, qr/WARNING|ERROR/, "all $_") for qw(SEQUENCES FUNCTIONS PROCEDURES);
 is( $c->same_everywhere(

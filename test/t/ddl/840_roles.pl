@@ -139,10 +139,10 @@ is($n1->sql(q{SELECT to_regnamespace('site'), to_regrole('successor'), to_regcla
 
 # ---- local roles ----
 
-like($n1->try('ALTER ROLE node CONNECTION LIMIT 100')->{err}, qr/NOTICE: .*role "node" is not replicated/, 'node is reserved');
+$n1->fails('ALTER ROLE node CONNECTION LIMIT 100', '0A000', qr/Role "node" is not replicated/, 'node is reserved');
 is($n2->sql(q{SELECT max(rolconnlimit) FROM pg_roles WHERE rolname IN ('node', 'postgres')}), -1, 'and is changed on one node only');
-$n1->sql('ALTER ROLE node CONNECTION LIMIT -1');
-$n1->sql('CREATE ROLE local_peer IN ROLE paxos_peer; SET paxos.ddl = tables; CREATE ROLE local_one');
+$n1->sql('SET paxos.ddl = tables; ALTER ROLE node CONNECTION LIMIT -1');
+$n1->sql('SET paxos.ddl = tables; CREATE ROLE local_peer IN ROLE paxos_peer; CREATE ROLE local_one');
 $n1->sql('CREATE ROLE by_createuser LOGIN IN ROLE readers', database => 'template1', options => '-c paxos.ddl=tables');
 is(join('', map { has_role($n2, $_) } qw(local_peer local_one by_createuser)), '000', 'peers, and paxos.ddl = tables in any database, make local roles');
 $n1->sql('ALTER ROLE by_createuser');

@@ -144,11 +144,11 @@ $refresher->end;
 like($c->same_everywhere($digest, 'afterwards'), qr/^3000\|/, '... all rows are replaced');
 is($n3->sql("SELECT count(*) FROM paxos_verify('luck')"), 3, 'paxos_verify() reads it');
 
-$n1->sql('CREATE TABLE mine (id int) USING heap');
+$n1->sql('SET paxos.ddl = tables; CREATE TABLE mine (id int) USING heap; RESET paxos.ddl');
 $n1->fails('CREATE MATERIALIZED VIEW m AS TABLE mine', '0A000', qr/local to this node/, 'the query must read replicated objects');
 $n1->fails("CREATE MATERIALIZED VIEW m AS SELECT 'sale'::regclass", '0A000', qr/type regclass/, 'the types are those of a table');
 $n1->fails('ALTER TABLE luck SET ACCESS METHOD heap', '0A000', qr/materialized view/, 'it cannot become local');
-$n1->sql('CREATE MATERIALIZED VIEW m USING heap AS TABLE mine; REFRESH MATERIALIZED VIEW m');
+$n1->sql('SET paxos.ddl = tables; CREATE MATERIALIZED VIEW m USING heap AS TABLE mine; RESET paxos.ddl; REFRESH MATERIALIZED VIEW m');
 $n1->fails('ALTER MATERIALIZED VIEW m SET ACCESS METHOD paxos', '0A000', qr/materialized view/, 'nor a local one replicated');
 $n1->sql($_) for 'DROP TABLE mine CASCADE', 'DROP MATERIALIZED VIEW luck';
 

@@ -118,10 +118,10 @@ PaxosSchema::resync($c, $n2);
 PaxosSchema::join_anew($c, $n3);
 PaxosPlain::same_contents($c, 'after snapshots', $n2, $n3);
 
-$n1->sql('CREATE TABLE mine (id int) USING heap');
+$n1->sql('SET paxos.ddl = tables; CREATE TABLE mine (id int) USING heap; RESET paxos.ddl');
 $n1->fails('CREATE TABLE child () INHERITS (mine)', '0A000', qr/cannot inherit from local relation/, 'no local parent');
 $n1->fails('CREATE TEMP TABLE child () INHERITS (author)', '0A000', qr/inheritance by a local table/, 'no local child');
-$n1->fails('ALTER TABLE loose SET ACCESS METHOD heap', '0A000', qr/inheritance/, '... also later');
+$n1->fails('SET paxos.ddl = tables; ALTER TABLE loose SET ACCESS METHOD heap', '0A000', qr/inheritance/, '... also later');
 $n1->fails('CREATE TABLE child () INHERITS (paxos.kv)', '0A000', qr/belongs to the extension/, "nor one of the extension's tables");
 $n1->sql('DROP TABLE mine');
 $n1->fails('CREATE TABLE child () INHERITS (other.memo)', '0A000', qr/sequence paper_id_seq cannot be used/, 'no default from a former ancestor');

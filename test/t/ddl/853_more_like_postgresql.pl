@@ -203,10 +203,10 @@ DROP TABLE kept_1
 DROP SCHEMA far CASCADE
 INSERT INTO watcher VALUES (2)
 SQL
-$n1->fails("ALTER TABLE $_ SET ACCESS METHOD heap", '2BP01', qr/cannot become a local table/, "$_ stays with the other table") for qw(watcher stale);
+$n1->fails("SET paxos.ddl = tables; ALTER TABLE $_ SET ACCESS METHOD heap", '2BP01', qr/cannot become a local table/, "$_ stays with the other table") for qw(watcher stale);
 $n1->fails('CREATE CONSTRAINT TRIGGER i AFTER INSERT ON watcher FROM pg_class FOR EACH ROW EXECUTE FUNCTION tell()',
 	'0A000', qr/local table/, 'which must be a consensus table');
-$n1->sql('CREATE TABLE mine (a int) USING heap');
+$n1->sql('SET paxos.ddl = tables; CREATE TABLE mine (a int) USING heap; RESET paxos.ddl');
 $n1->fails('ALTER TABLE kept ATTACH PARTITION mine DEFAULT', '0A000', qr/cannot get a local partition/, '... and remain one');
 $n1->sql('DROP TABLE mine');
 

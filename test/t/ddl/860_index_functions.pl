@@ -157,7 +157,7 @@ like($app->query(q{CREATE FUNCTION btrim(varchar) RETURNS text LANGUAGE plpgsql 
 
 # The index of a local table does not show that its function works for the rows.
 works($app, q{CREATE FUNCTION twice(int) RETURNS int LANGUAGE sql IMMUTABLE AS 'SELECT 2 * $1'},
-	'CREATE TABLE moved (i int) USING heap', 'INSERT INTO moved VALUES (1), (2)', 'CREATE INDEX ON moved (twice(i))',
+	'SET paxos.ddl = tables; CREATE TABLE moved (i int) USING heap; RESET paxos.ddl', 'INSERT INTO moved VALUES (1), (2)', 'CREATE INDEX ON moved (twice(i))',
 	q{CREATE OR REPLACE FUNCTION twice(int) RETURNS int LANGUAGE sql IMMUTABLE AS 'SELECT twice($1 - 1) + twice($1 - 1)'});
 like($app->query('ALTER TABLE moved SET ACCESS METHOD paxos'), qr/54001/, 'a conversion first tries it on the origin');
 works($app, q{CREATE OR REPLACE FUNCTION twice(int) RETURNS int LANGUAGE sql IMMUTABLE AS 'SELECT $1 + $1'},

@@ -71,7 +71,7 @@ CREATE POLICY brief ON note USING ((SELECT false));
 DROP POLICY brief ON note;
 SELECT policyname FROM pg_policies ORDER BY 1;
 SQL
-$n1->fails('CREATE TABLE mine (a int) USING heap; CREATE POLICY local ON note USING (id IN (TABLE mine))',
+$n1->fails('SET paxos.ddl = tables; CREATE TABLE mine (a int) USING heap; RESET paxos.ddl; CREATE POLICY local ON note USING (id IN (TABLE mine))',
 	'0A000', qr/local to this node/, 'a policy cannot read a local table');
 
 # ---- DROP ... CASCADE of parts of tables (ddl/origin/cascade.c) ----

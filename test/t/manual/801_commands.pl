@@ -52,6 +52,7 @@ $c->await_followers;
 my ($n1, $n2) = $c->nodes;
 $_->sql('CREATE ROLE boss') for $c->nodes;
 $n1->sql(<<'SQL');
+CREATE TABLESPACE space LOCATION '';
 CREATE LANGUAGE tongue HANDLER plpgsql_call_handler;
 CREATE TRANSFORM FOR point LANGUAGE sql (FROM SQL WITH FUNCTION prsd_lextype(internal));
 CREATE ACCESS METHOD pile TYPE TABLE HANDLER heap_tableam_handler;
@@ -118,7 +119,7 @@ is(join(', ', grep { $class_of_catalog{$_} ne 'replicated' } sort keys %changed)
 # What the page says beside its tables.
 is(observe('CREATE TYPE base'), 'rejected', 'CREATE TYPE base');
 is(observe($_), 'replicated', $_) for 'REVOKE ALL ON FUNCTION pg_sleep FROM PUBLIC', q{COMMENT ON EXTENSION plpgsql IS 'other'};
-is(observe($_), 'local with a warning', $_) for 'ALTER TEXT SEARCH CONFIGURATION english DROP MAPPING FOR email';
+is(observe($_), 'rejected', $_) for 'ALTER TEXT SEARCH CONFIGURATION english DROP MAPPING FOR email';
 is(observe($_), 'local', $_)
   for 'CREATE TEMP TABLE mine (); GRANT ALL ON mine TO boss', 'CREATE AGGREGATE pg_temp.most(int) (SFUNC = int4larger, STYPE = int)',
   'SET paxos.ddl = tables; CREATE TYPE base; SELECT lo_create(0); CREATE FOREIGN DATA WRAPPER w; CREATE COLLATION l FROM "C"';
@@ -257,7 +258,7 @@ CHECKPOINT
 ALTER SYSTEM SET work_mem = '5MB'
 CREATE DATABASE other
 DROP DATABASE other
-CREATE TABLESPACE space LOCATION ''
+CREATE TABLESPACE more LOCATION ''
 ALTER TABLESPACE space OWNER TO boss
 DROP TABLESPACE space
 CREATE SUBSCRIPTION s CONNECTION '' PUBLICATION p WITH (connect = false, slot_name = NONE)
@@ -288,7 +289,7 @@ DROP USER MAPPING FOR PUBLIC SERVER remote
 DROP SERVER remote
 
 ALTER LANGUAGE tongue RENAME TO speech
-DROP LANGUAGE speech
+DROP LANGUAGE tongue
 DROP TRANSFORM FOR point LANGUAGE sql
 DROP ACCESS METHOD pile
 SELECT lo_from_bytea(4711, 'large')

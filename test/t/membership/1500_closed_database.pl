@@ -60,7 +60,7 @@ sub remove
 }
 
 # A local table of the same name keeps the snapshot from loading.
-sub obstruct { my ($n) = @_; return $n->sql('CREATE TABLE orders () USING heap') }
+sub obstruct { my ($n) = @_; return $n->sql('SET paxos.ddl = tables; CREATE TABLE orders () USING heap; RESET paxos.ddl') }
 sub give_way { my ($n) = @_; $n->sql('DROP TABLE orders'); return await_data($n) }
 
 # ---- only some tables are replicated ----

@@ -49,6 +49,11 @@ is(everywhere(q{SELECT datistemplate, datconnlimit FROM pg_database WHERE datnam
 $n2->fails('DROP DATABASE shop', '42809', qr/template/, 'a template cannot be dropped');
 $n2->fails('ALTER DATABASE shop IS_TEMPLATE false', '42501', qr/owner/, 'nor altered by others', user => 'other');
 $n2->sql('ALTER DATABASE shop IS_TEMPLATE false');
+$n1->sql('GRANT SET ON PARAMETER log_duration TO other', database => 'shop');
+$n1->sql(q{COMMENT ON DATABASE shop IS 'ours'});
+is($n3->sql_after_barrier(q{SELECT has_parameter_privilege('other', 'log_duration', 'SET')}), 't', 'the root carries privileges on parameters');
+is($n3->sql_after_barrier(q{SELECT shobj_description(oid, 'pg_database') FROM pg_database WHERE datname = 'shop'}, @shop), 'ours', 'a database carries its comment');
+$n1->sql('DROP OWNED BY other');
 $n1->fails($_, '0A000', qr/not supported/, $_) for 'ALTER DATABASE shop RENAME TO x', 'ALTER DATABASE shop SET TABLESPACE pg_default', 'SET paxos.ddl = tables; DROP DATABASE shop';
 $n1->fails("DROP DATABASE $root", '2BP01', qr/replicated through/, 'the root stays', database => 'shop');
 $n1->fails('SELECT paxos_unreplicate_database()', '55000', qr/replicated server/, 'and stays replicated');

@@ -69,7 +69,7 @@ is($n1->sql('SELECT sum(balance) = (SELECT count(*) FROM history) FROM account')
 is($n1->sql(q{SELECT paxos_sequence_mode('ticket'), count(*) FROM paxos.tables WHERE relid IN ('history', 'account')}), 'ordered|2', 'all is converted');
 is($n1->sql('SELECT count(*) FROM paxos.set_part'), 0, 'no row has gone through the log');
 
-$n1->sql('CREATE TABLE scratch () USING heap');
+$n1->sql('SET paxos.ddl = tables; CREATE TABLE scratch () USING heap; RESET paxos.ddl');
 like($n1->try($convert)->{err}, qr/1 existing table stays local/, 'a second call converts nothing');
 $n1->sql('DROP TABLE scratch');
 detach();

@@ -16,7 +16,7 @@ CREATE INDEX ON item (lower(left(note, 9)));
 CREATE INDEX ON item USING brin (id);
 INSERT INTO item SELECT g, 'x' FROM generate_series(1, 100) g;
 INSERT INTO item SELECT 0, string_agg(md5(g::text), '') FROM generate_series(1, 1000) g;
-CREATE TABLE own (id int) USING heap;
+SET paxos.ddl = tables; CREATE TABLE own (id int) USING heap; RESET paxos.ddl;
 END
 $n1->fails('SELECT paxos_amcheck()', '55000', qr/CREATE EXTENSION amcheck/, 'it needs amcheck');
 $n1->sql(<<'END');

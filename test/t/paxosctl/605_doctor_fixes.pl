@@ -38,7 +38,7 @@ follow_doctor($n1, qr/^node3: lacks roles/, 'a missing role is created');
 
 my $hba = $n2->datadir . '/pg_hba.conf';
 spew($hba, slurp($hba) =~ s/# BEGIN paxosctl.*# END paxosctl\n//sr);
-psql($n2, $db, 'ALTER ROLE paxos_node NOLOGIN; SELECT pg_reload_conf()');
+psql($n2, $db, 'SET paxos.ddl = tables; ALTER ROLE paxos_node NOLOGIN; SELECT pg_reload_conf()');
 follow_doctor($n1, qr/^node2: (?:could not be checked|is unreachable)/, 'the role and the lines in pg_hba.conf are restored');
 
 # This ssh runs the command here.

@@ -61,14 +61,15 @@ is(on_all(q{SELECT rolconnlimit FROM pg_roles WHERE rolname = 'web'}), '-1|-1|-1
 program($n1, 'dropuser', 'web');
 is(on_all(q{SELECT to_regrole('web')}), '||', 'dropuser');
 
-like(elsewhere($n1, 'BEGIN; CREATE ROLE here; CREATE TABLE t (); COMMIT'), qr/WARNING: .*CREATE ROLE takes effect on this node only.*HINT: .*"app"/s,
-	'a transaction that changes more warns');
+like(elsewhere($n1, 'BEGIN; CREATE ROLE here; CREATE TABLE t (); COMMIT'), qr/0A000: CREATE ROLE would take effect on this node only.*HINT: .*"app"/s,
+	'a transaction that changes more fails');
 is(elsewhere($n1, 'SET paxos.ddl = tables; CREATE ROLE meant; CREATE DATABASE meant'), '', 'paxos.ddl = tables does not');
-like(elsewhere($n1, 'ALTER ROLE meant LOGIN'), qr/NOTICE: .*"meant" is not replicated/, 'a local role stays local');
-is(on_all(q{SELECT count(*) FROM pg_roles WHERE rolname IN ('here', 'meant')}), '2|0|0', 'other nodes have neither');
+like(elsewhere($n1, 'ALTER ROLE meant LOGIN'), qr/0A000.*"meant" is not replicated/s, 'a local role needs that, too');
+is(on_all(q{SELECT count(*) FROM pg_roles WHERE rolname IN ('here', 'meant')}), '1|0|0', 'other nodes have neither');
 
 $n1->sql('GRANT TEMP ON DATABASE app TO early');
-like(elsewhere($n2, 'DROP OWNED BY early'), qr/WARNING: .*privileges of database "app" have changed/, 'DROP OWNED warns if it changes the replicated database');
+like(elsewhere($n2, 'DROP OWNED BY early'), qr/0A000: .*privileges of database "app" would change/, 'DROP OWNED fails if it changes the replicated database');
+$n1->sql('REVOKE TEMP ON DATABASE app FROM early');
 is(elsewhere($n2, 'DROP OWNED BY early'), '', '... and only then');
 
 like($n1->try('CREATE DATABASE one')->{err}, qr/WARNING: .*"one" is created on this node only/, 'CREATE DATABASE warns');

@@ -75,15 +75,15 @@ is($s->answer . $n1->sql('SELECT pg_try_advisory_lock(1)', %other), 't', '... an
 # ---- transactions that change more ----
 
 $s->query('CREATE TABLE t (a int); LISTEN heard');
-my $warning = qr/WARNING: +01000: CREATE ROLE takes effect on this node only/;
-like($s->query(q{BEGIN; CREATE ROLE l1; INSERT INTO t VALUES (1); COMMIT}), $warning, 'a row is written afterwards');
-like($s->query(q{DO $$ BEGIN INSERT INTO t VALUES (2); CREATE ROLE l2 PASSWORD 'hush'; END $$}), $warning, '... or before');
-like($s->query(q{INSERT INTO t SELECT 3 FROM make('l3')}), $warning, '... or by the calling statement');
-like($s->query('BEGIN; CREATE ROLE l4; NOTIFY heard; COMMIT'), qr/$warning.*notification "heard"/s, 'NOTIFY');
-like($s->query(q{BEGIN; SELECT pg_notify('heard', ''); CREATE ROLE l5; COMMIT}), qr/$warning.*notification "heard"/s, 'pg_notify()');
-like($s->query(q{BEGIN; INSERT INTO t VALUES (4); SAVEPOINT x; ROLLBACK TO x; CREATE ROLE l6; COMMIT}), $warning, 'a row is written before a rollback');
-like($s->query(q{BEGIN; CREATE ROLE l7; SAVEPOINT x; INSERT INTO t VALUES (random() / 0); ROLLBACK TO x; INSERT INTO t VALUES (5); COMMIT}), $warning, '... or after it');
-is(roles('l') . $s->query('SELECT count(*) FROM t'), 'l1 l2 l3 l4 l5 l6 l7|5', 'these commit on their node');
+my $refused = qr/ERROR: +0A000: CREATE ROLE would take effect on this node only/;
+like($s->query(q{BEGIN; CREATE ROLE l1; INSERT INTO t VALUES (1); COMMIT}), $refused, 'a row is written afterwards');
+like($s->query(q{DO $$ BEGIN INSERT INTO t VALUES (2); CREATE ROLE l2 PASSWORD 'hush'; END $$}), $refused, '... or before');
+like($s->query(q{INSERT INTO t SELECT 3 FROM make('l3')}), $refused, '... or by the calling statement');
+like($s->query('BEGIN; CREATE ROLE l4; NOTIFY heard; COMMIT'), $refused, 'NOTIFY');
+like($s->query(q{BEGIN; SELECT pg_notify('heard', ''); CREATE ROLE l5; COMMIT}), $refused, 'pg_notify()');
+like($s->query(q{BEGIN; INSERT INTO t VALUES (4); SAVEPOINT x; ROLLBACK TO x; CREATE ROLE l6; COMMIT}), $refused, 'a row is written before a rollback');
+like($s->query(q{BEGIN; CREATE ROLE l7; SAVEPOINT x; INSERT INTO t VALUES (random() / 0); ROLLBACK TO x; INSERT INTO t VALUES (5); COMMIT}), $refused, '... or after it');
+is(roles('l') . $s->query('SELECT count(*) FROM t'), '|0', 'these have no effect');
 $s->query('BEGIN; SAVEPOINT x; INSERT INTO t VALUES (6); ROLLBACK TO x; CREATE ROLE n1; SAVEPOINT y; INSERT INTO t VALUES (random() / 0); ROLLBACK TO y; COMMIT');
 is(roles('n'), 'n1|n1', 'what was rolled back to a savepoint does not count');
 

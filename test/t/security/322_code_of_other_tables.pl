@@ -22,7 +22,7 @@ CREATE FUNCTION tell(anyelement) RETURNS bool LANGUAGE plpgsql AS $$BEGIN RAISE 
 INSERT INTO child VALUES (now());
 ALTER TABLE child ADD CONSTRAINT past CHECK (tell(at)) NOT VALID, ADD CONSTRAINT other CHECK (false) NOT VALID;
 CREATE DOMAIN d AS int CHECK (tell(VALUE));
-CREATE TABLE source (a int) USING heap;
+SET paxos.ddl = tables; CREATE TABLE source (a int) USING heap; RESET paxos.ddl;
 CREATE STATISTICS of_source ON (a > cardinality('{1}'::d[])) FROM source;
 CREATE TABLE harmless (x int, a int, b text);
 ALTER TABLE harmless DROP x;

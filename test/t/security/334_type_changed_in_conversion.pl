@@ -22,7 +22,7 @@ my $waiters = q{SELECT count(*) FROM pg_locks WHERE relation = 't'::regclass AND
 for ([ 'pair', '(1)', 'ALTER TYPE pair ADD ATTRIBUTE b checked' ], [ 'above[]', '{1}', 'ALTER DOMAIN below ADD CHECK (loud(VALUE)) NOT VALID' ])
 {
 	my ($type, $value, $change) = @$_;
-	$node->sql("CREATE TABLE t (id int PRIMARY KEY, a $type) USING heap; INSERT INTO t VALUES (1, '$value')", %app);
+	$node->sql("SET paxos.ddl = tables; CREATE TABLE t (id int PRIMARY KEY, a $type) USING heap; RESET paxos.ddl; INSERT INTO t VALUES (1, '$value')", %app);
 
 	# The second lock is granted when the conversion has checked the table, and commits.
 	$reader->query('BEGIN; TABLE t');

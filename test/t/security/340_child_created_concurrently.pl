@@ -25,7 +25,7 @@ sub waits_for
 # The trial waits for the name of its index.  Afterwards the statement waits for the function, unless the DROP has given up its request by then.
 sub stops_after_trial
 {
-	$holder->query('BEGIN; CREATE TABLE held () USING heap');
+	$holder->query('BEGIN; SET paxos.ddl = tables; CREATE TABLE held () USING heap; RESET paxos.ddl');
 	$issuer->ask('CREATE TABLE IF NOT EXISTS payroll (id int DEFAULT gate() CONSTRAINT held PRIMARY KEY) INHERITS (mine)');
 	waits_for($issuer, 'transactionid');
 	$dropper->ask('BEGIN; DROP FUNCTION gate()');

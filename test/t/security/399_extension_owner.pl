@@ -32,8 +32,8 @@ is($n2->try('DROP EXTENSION hstore CASCADE', user => 'former')->{sqlstate}, '425
 like($n1->try('ALTER EXTENSION hstore SET SCHEMA closed')->{err}, qr/added.*belongs to role/, 'what it has added is not moved');
 
 create_local_extension([ $c->alive ], 'ltree', user => 'heir');
-like($n1->try('DROP OWNED BY heir')->{err}, qr/dropped on this node only/, 'DROP OWNED warns');
-is(owners('ltree'), 'none heir heir', 'that it is local');
+$n1->fails('DROP OWNED BY heir', '0A000', qr/on this node only.*DROP EXTENSION/s, 'DROP OWNED would drop it on one node');
+is(owners('ltree'), 'heir heir heir', '... and has no effect');
 $n2->sql('DROP EXTENSION ltree');
 is(owners('ltree'), 'none none none', 'and its hint works');
 

@@ -19,7 +19,7 @@ $n1->sql('CREATE TABLE other (id int PRIMARY KEY, h hstore)');
 $c->await_equal;
 my $COLUMN = q{SELECT count(*) FROM pg_attribute WHERE attrelid = 'other'::regclass AND attname = 'h'};
 
-sub member_of { my ($type) = @_; return "CREATE FUNCTION pg_temp.f($type) RETURNS int LANGUAGE sql AS 'SELECT 1'; ALTER EXTENSION hstore ADD FUNCTION pg_temp.f($type)" }
+sub member_of { my ($type) = @_; return "CREATE FUNCTION pg_temp.f($type) RETURNS int LANGUAGE sql AS 'SELECT 1'; SET paxos.ddl = tables; ALTER EXTENSION hstore ADD FUNCTION pg_temp.f($type); RESET paxos.ddl" }
 $n2->fails('BEGIN; CREATE TEMP TABLE brief () ON COMMIT DROP; ' . member_of('brief') . '; COMMIT',
 	'0A000', qr/cannot drop extension/, 'ON COMMIT DROP does not cascade to an extension', %app);
 

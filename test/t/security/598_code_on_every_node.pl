@@ -51,7 +51,7 @@ is($n1->try($_, %app)->{sqlstate}, '00000', "allowed: $_")
 # ---- examining a function executes nothing ----
 
 $n1->sql(q{CREATE FUNCTION bait(int) RETURNS int LANGUAGE sql IMMUTABLE AS $$SELECT $1 + cardinality('{1}'::public.spied[])$$}, %app);
-$n1->sql('CREATE TABLE baited (id int PRIMARY KEY) USING heap; CREATE INDEX ON baited (bait(id))', %app);
+$n1->sql('SET paxos.ddl = tables; CREATE TABLE baited (id int PRIMARY KEY) USING heap; RESET paxos.ddl; CREATE INDEX ON baited (bait(id))', %app);
 $n1->fails('ALTER TABLE baited SET ACCESS METHOD paxos', '42501', qr/cannot execute function public.spy/, "a superuser converts a user's table");
 
 # ---- CASCADE acts as the owner of the table ----
@@ -115,7 +115,7 @@ CREATE FUNCTION converted(anyelement) RETURNS bool LANGUAGE sql IMMUTABLE AS 'SE
 END
 $n2->fails("CREATE FUNCTION $_(int, int = 1) RETURNS int RETURN 1", '0A000', qr/would invalidate .*$_/, "an overload of $_()", %app)
   for qw(counted viewed guarded indexed);
-$n1->sql('CREATE TABLE converted (id int PRIMARY KEY CHECK (converted(id))) USING heap', %app);
+$n1->sql('SET paxos.ddl = tables; CREATE TABLE converted (id int PRIMARY KEY CHECK (converted(id))) USING heap; RESET paxos.ddl', %app);
 $n1->sql('CREATE FUNCTION converted(int) RETURNS bool RETURN false', user => 'guest');
 $n1->fails('ALTER TABLE converted SET ACCESS METHOD paxos', '0A000', qr/public.converted\(integer\) would capture a call/, 'an overload before the conversion of a table', %app);
 

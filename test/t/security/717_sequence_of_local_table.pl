@@ -10,7 +10,7 @@ my ($n1, $n2) = $c->nodes;
 my %app = (user => 'app');
 $n1->sql($_) for 'SELECT paxos_replicate_database()', 'CREATE ROLE other', 'CREATE ROLE app LOGIN IN ROLE other',
   'CREATE SCHEMA more', 'GRANT ALL ON SCHEMA public, more TO app, other';
-$n1->sql($_, %app) for 'CREATE TABLE here (id int) USING heap', 'CREATE VIEW v AS SELECT 1 AS id',
+$n1->sql($_, %app) for 'SET paxos.ddl = tables; CREATE TABLE here (id int) USING heap; RESET paxos.ddl', 'CREATE VIEW v AS SELECT 1 AS id',
   'CREATE TABLE t (id int PRIMARY KEY)';
 
 my $app = $n1->session(%app);

@@ -21,7 +21,7 @@ CREATE TABLE q (k int, d int DEFAULT late()) PARTITION BY LIST (k);
 CREATE TABLE r (k int, d int DEFAULT late()) PARTITION BY LIST (k);
 CREATE TABLE q0 PARTITION OF q DEFAULT;
 CREATE TABLE q1 PARTITION OF q FOR VALUES IN (1);
-CREATE TABLE r0 (k int, d int) USING heap;
+SET paxos.ddl = tables; CREATE TABLE r0 (k int, d int) USING heap; RESET paxos.ddl;
 ALTER TABLE r ATTACH PARTITION r0 DEFAULT;
 SET paxos.sequences = interleaved;
 CREATE TABLE s (k int, id serial) PARTITION BY LIST (k);

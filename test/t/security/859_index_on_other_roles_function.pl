@@ -22,7 +22,7 @@ $n->sql(<<'SQL', user => 'bob');
 CREATE TABLE b (i int PRIMARY KEY, t timestamptz);
 CREATE FUNCTION own(int) RETURNS int IMMUTABLE LANGUAGE sql RETURN $1;
 CREATE INDEX ON b (own(i));
-CREATE TABLE local (i int PRIMARY KEY) USING heap;
+SET paxos.ddl = tables; CREATE TABLE local (i int PRIMARY KEY) USING heap; RESET paxos.ddl;
 CREATE INDEX ON local (twice(i));
 SQL
 

@@ -37,7 +37,7 @@ $n1->sql($convert);
 is($n1->sql(q{SELECT count(*) FROM paxos.tables WHERE relid = 's.t'::regclass}), 1, 'a table without such contents is converted');
 
 $n1->sql('SET search_path = s; DROP TABLE t', %app);
-$n1->sql("SET search_path = s; $_", %app) for "$generated USING heap", $rows, $add;
+$n1->sql("SET search_path = s; $_", %app) for "SET paxos.ddl = tables; $generated USING heap", $rows, $add;
 $n1->fails('ALTER TABLE s.t SET ACCESS METHOD paxos', '55000', qr/has outdated values/, 'SET ACCESS METHOD', %app);
 
 done_testing;

@@ -11,7 +11,7 @@ $n1->sql('SELECT paxos_replicate_database()');
 $n1->sql($_) for 'CREATE ROLE alice LOGIN', 'CREATE ROLE bob', 'GRANT CREATE ON SCHEMA public TO alice';
 $n1->sql($_, user => 'alice')
   for 'CREATE TABLE allowed (a int)', 'CREATE TABLE p (id serial, a int) PARTITION BY LIST (id)', 'GRANT SELECT ON p TO bob',
-  'ALTER TABLE p ENABLE ROW LEVEL SECURITY', 'CREATE POLICY positive ON p USING (a > 0)', 'CREATE TABLE p1 (id int NOT NULL, a int) USING heap';
+  'ALTER TABLE p ENABLE ROW LEVEL SECURITY', 'CREATE POLICY positive ON p USING (a > 0)', 'SET paxos.ddl = tables; CREATE TABLE p1 (id int NOT NULL, a int) USING heap; RESET paxos.ddl';
 
 my $protection = q{SELECT relacl, relrowsecurity, ARRAY(SELECT p FROM pg_policies p ORDER BY policyname) FROM pg_class WHERE relname = 'p'};
 my $before = $n1->sql($protection);

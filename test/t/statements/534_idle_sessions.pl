@@ -10,7 +10,7 @@ my $c = PaxosCluster->new(nodes => 2);
 my ($n1, $n2) = $c->nodes;
 $n1->sql('SELECT paxos_replicate_database()');
 $n1->sql('CREATE TABLE t (id int PRIMARY KEY, v int); INSERT INTO t VALUES (1, 0)');
-$n1->sql('CREATE TABLE counted (id int) USING heap');
+$n1->sql('SET paxos.ddl = tables; CREATE TABLE counted (id int) USING heap; RESET paxos.ddl');
 
 sub next_said
 {

@@ -27,8 +27,8 @@ $_->poll_sql('SELECT protocol_version FROM paxos.status', $PaxosCluster::PROTOCO
 
 my $names = q{SELECT string_agg(name, ' ' ORDER BY name) FROM names};
 is($n3->sql($names), 'metre', 'the upgrade changes nothing');
-like($n1->try('ALTER ROLE app CONNECTION LIMIT 9', database => 'template1')->{err}, qr/WARNING: .*on this node only.*Version 1\.2/s,
-	'... but a statement about roles from another database warns');
+like($n1->try('ALTER ROLE app CONNECTION LIMIT 9', database => 'template1')->{err}, qr/ERROR: .*on this node only.*Version 1\.2/s,
+	'... but a statement about roles from another database fails');
 $n1->poll_sql(q{SELECT count(*) FROM paxos.alarms WHERE alarm = 'extension tables local' AND detail ~ 'unit'}, 1);
 
 $n1->sql('SELECT paxos_replicate_new_objects()');    # which must not keep the extension from being converted
