@@ -77,6 +77,7 @@
 #include "replicated/closed.h"
 #include "replicated/session_preload.h"
 #include "roles/former.h"
+#include "roles/login.h"
 #include "roles/other_database.h"
 #include "row_locks/access_method.h"
 #include "schedulers/cron_runs.h"
@@ -124,6 +125,7 @@ before_handlers(void)
 		paxos_cluster_choose();
 	paxos_drain_before_statement();
 	paxos_admission_before_statement();
+	paxos_login_confirm();
 	paxos_database_defaults_update();
 }
 
@@ -447,6 +449,8 @@ decode_standby(struct LogicalDecodingContext *decoding, struct XLogRecordBuffer 
 static void
 authenticated(Port *port, int status)
 {
+	if (status == STATUS_OK)
+		paxos_login_note_password(port);
 	if (previous.authenticated != NULL)
 		previous.authenticated(port, status);
 	paxos_cancel_note_client();

@@ -14,8 +14,8 @@
  * are skipped, and the error is its answer.
  *
  * Owns: these two moments.  The work is that of ddl/origin/propagate.c, drain/clients.c, leases/connection_lock.c,
- * reads/read_only_report.c and reads/transparent_read.c.  Sessions that use none of them await their
- * messages in PostgreSQL.
+ * reads/read_only_report.c, reads/transparent_read.c and roles/login.c.  Sessions that use none of them
+ * await their messages in PostgreSQL.
  *
  * State: of this process.
  */
@@ -44,6 +44,7 @@
 #include "reads/read_only_report.h"
 #include "reads/transparent_read.h"
 #include "replicated/closed.h"
+#include "roles/login.h"
 
 static const PQcommMethods *to_client = NULL; /* PostgreSQL's */
 static PQcommMethods watching;                /* the same, with ours in front */
@@ -200,6 +201,7 @@ put_ready_for_query(const char *s, size_t n)
 	paxos_transparent_after_request();
 	paxos_ddl_propagate();
 	paxos_read_only_report();
+	paxos_login_before_ready();
 	says_ready = true;
 	return to_client->putmessage('Z', s, n);
 }

@@ -33,6 +33,9 @@
 
 #define NO_PLAN PG_UINT64_MAX
 
+bool paxos_session_has_caught_up = false;
+void (*paxos_caught_up_hook)(void) = NULL;
+
 /* What had been applied when the statement at hand was planned, and the transaction's first unconfirmed write. */
 static px_slot planned_at = NO_PLAN;
 static px_slot written_at = NO_PLAN;
@@ -76,6 +79,9 @@ paxos_missed_node_is_current(void)
 {
 	px_missed *missed = &paxos_shared->ddl_progress.missed;
 
+	paxos_session_has_caught_up = true;
+	if (paxos_caught_up_hook != NULL)
+		paxos_caught_up_hook();
 	if (*(volatile bool *) &missed->is_known)
 		return;
 	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);

@@ -37,6 +37,10 @@ extern bool paxos_plan_confirm(bool after_any_ddl);
 /* A session has seen this node to be up to date. */
 extern void paxos_missed_node_is_current(void);
 
+/* This session has done so since its login.  The hook is called each time, and may end the session (roles/login.c). */
+extern bool paxos_session_has_caught_up;
+extern void (*paxos_caught_up_hook)(void);
+
 /* ---- the transaction ---- */
 
 /* The statement adds to the write set, and its plan has not been confirmed. */

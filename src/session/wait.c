@@ -40,6 +40,7 @@
 #include "session/fitness.h"
 #include "session/group_commit.h"
 #include "session/late_cancel.h"
+#include "session/missed_ddl.h"
 #include "session/read_lease.h"
 #include "session/wait.h"
 #include "session/wait_state.h"
@@ -1070,10 +1071,11 @@ paxos_wait_up_to_date(void)
 	paxos_require_member();
 	cover = paxos_read_lease_use(&mark);
 	if (cover != PAXOS_LEASE_COVERS)
-		return wait_for_read(begin_read(cover == PAXOS_LEASE_PENDING ? mark : 0),
+		mark = wait_for_read(begin_read(cover == PAXOS_LEASE_PENDING ? mark : 0),
 							 deadline_from(paxos_now_us()));
-	if (pg_atomic_read_u64(&paxos_queue->applied) < mark)
+	else if (pg_atomic_read_u64(&paxos_queue->applied) < mark)
 		paxos_wait_applied(mark);
+	paxos_missed_node_is_current();
 	return mark;
 }
 

@@ -1,0 +1,17 @@
+/*
+ * login.h
+ *	  Logins on a node that may lag (roles/login.c).
+ */
+#ifndef PAXOS_ROLES_LOGIN_H
+#define PAXOS_ROLES_LOGIN_H
+
+#include "libpq/libpq-be.h"
+
+/* Right after a successful authentication, before any other catalog is read. */
+extern void paxos_login_note_password(const Port *port);
+
+/* These raise FATAL if the login should have failed.  The first is called outside of a transaction. */
+extern void paxos_login_before_ready(void);
+extern void paxos_login_confirm(void);
+
+#endif /* PAXOS_ROLES_LOGIN_H */

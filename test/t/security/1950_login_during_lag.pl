@@ -1,0 +1,57 @@
+# A role that has been locked out gets nothing from a node that had not applied that at its login (src/roles/login.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use PaxosServer;
+use Test::More;
+
+my $c = whole_cluster(room => 1);
+my $leader = $c->await_followers;
+my ($late) = grep { $_ != $leader } $c->nodes;
+my $hba = $late->datadir . '/pg_hba.conf';
+my $lines = PaxosCluster::Node::slurp($hba);
+open my $f, '>', $hba or die "$hba: $!\n";
+print $f "host all rotated 127.0.0.1/32 scram-sha-256\n$lines\n";
+close $f;
+$late->reload;
+$ENV{PGPASSWORD} = 'former';
+
+my $PLAN = 'CREATE TABLE plan (what text PRIMARY KEY); GRANT ALL ON plan TO PUBLIC';
+$leader->sql('CREATE DATABASE d');
+$leader->sql("CREATE ROLE $_ LOGIN PASSWORD 'former'") for qw(locked revoked rotated web);
+$leader->sql("$PLAN; GRANT ALL ON paxos.kv TO PUBLIC; REVOKE CONNECT ON DATABASE postgres FROM PUBLIC; GRANT CONNECT ON DATABASE postgres TO locked, revoked, rotated, web, node");
+await_databases('d', $c->nodes);
+$leader->sql($PLAN, database => 'd');
+$c->await_equal;
+my %early = map { $_ => $late->session(user => $_) } qw(locked revoked rotated);
+
+my $LOCKED = qr/FATAL:  28000: role "locked" is not permitted to log in/;
+my (%session, $further);
+my $learner = worker_of($late, 'learner');
+PaxosCluster::stand_still($learner);
+$leader->sql(q{ALTER ROLE locked NOLOGIN; ALTER ROLE rotated PASSWORD 'new'; REVOKE CONNECT ON DATABASE postgres FROM revoked;
+	INSERT INTO plan VALUES ('secret'); SELECT paxos_kv_put('k', '"secret"')});
+$leader->sql(q{INSERT INTO plan VALUES ('secret')}, database => 'd');
+$session{$_} = $late->session(user => $_) for qw(locked revoked rotated web);
+$session{$_} = $late->session(user => 'locked') for qw(reads writes calls local);
+$session{other} = $late->session(user => 'locked', database => 'template1');
+$further = $late->start_sql('TABLE plan', user => 'locked', database => 'd');
+$late->poll_sql(q{SELECT count(*) FROM pg_stat_activity WHERE usename = 'locked' AND datname = 'd' AND state = 'active'}, 1);
+is($session{web}->query('SET paxos.read_consistency = local; SELECT count(*) FROM plan; RESET paxos.read_consistency'), 0, 'a node that lags serves local reads');
+$session{local}->query('SET paxos.read_consistency = local');
+$session{reads}->ask('TABLE plan');
+$session{writes}->ask(q{INSERT INTO plan VALUES ('mine')});
+$session{calls}->ask(q{SELECT paxos_kv_get('k')});
+$late->poll_sql(q{SELECT count(*) FROM pg_stat_activity WHERE usename = 'locked' AND datname = 'postgres' AND state = 'active'}, 3);
+kill 'CONT', $learner;
+like($session{$_}->answer, $LOCKED, "a statement that $_ ends its session when the node catches up") for qw(reads writes calls);
+is($session{web}->query('TABLE plan'), 'secret', 'another role keeps its session');
+like($session{locked}->query('TABLE plan'), $LOCKED, 'NOLOGIN');
+like($session{local}->query('TABLE plan'), $LOCKED, 'also with local reads');
+like($session{revoked}->query('TABLE plan'), qr/FATAL:  42501: permission denied for database/, 'REVOKE CONNECT');
+like($session{rotated}->query('TABLE plan'), qr/FATAL:  57P03: the password of user "rotated" has changed/, 'a former password');
+like($late->finish_sql($further)->{err}, $LOCKED, 'a further database waits for the root');
+like($session{other}->query('SELECT 1'), $LOCKED, 'in a local database');
+is($early{$_}->query('TABLE plan'), 'secret', "as in PostgreSQL, an earlier session of $_ stays") for sort keys %early;
+
+done_testing;
