@@ -81,6 +81,7 @@
 #include "session/wait_state.h"
 #include "session/watchdog.h"
 #include "table_locks/bypass.h"
+#include "tables/damage.h"
 #include "writeset/cancel.h"
 #include "writeset/capture.h"
 #include "writeset/idle.h"
@@ -184,6 +185,7 @@ shmem_request(void)
 		RequestAddinShmemSpace(paxos_drain_state_shmem_size());
 		RequestAddinShmemSpace(paxos_drain_clients_shmem_size());
 		RequestAddinShmemSpace(paxos_login_triggers_shmem_size());
+		RequestAddinShmemSpace(paxos_damage_shmem_size());
 		RequestAddinShmemSpace(paxos_running_shmem_size());
 		RequestAddinShmemSpace(paxos_lock_manager_shmem_size());
 		RequestAddinShmemSpace(paxos_kept_shmem_size());
@@ -224,6 +226,7 @@ attach(void)
 	paxos_drain_state_shmem_init();
 	paxos_drain_clients_shmem_init();
 	paxos_login_triggers_shmem_init();
+	paxos_damage_shmem_init();
 	paxos_running_shmem_init();
 	paxos_lock_manager_shmem_init();
 	paxos_kept_shmem_init();

@@ -23,7 +23,8 @@
  * first differences the latest counts.
  *
  * A restart forgets the ring, not the digest: paxos.replicated has it, so a node
- * that diverged is found out again as soon as it compares.
+ * that diverged is found out again as soon as it compares.  Until then it goes by
+ * its last judgement (tables/damage.c).
  */
 #include "postgres.h"
 
@@ -37,6 +38,7 @@
 #include "base/alarm.h"
 #include "base/shmem.h"
 #include "base/sql_function.h"
+#include "tables/damage.h"
 
 PG_FUNCTION_INFO_V1(paxos_sql_compare_digests);
 
@@ -209,13 +211,13 @@ paxos_divergence_judge(const PaxosDivergence *all, int n)
 
 		/* One alarm: which members differ may become known one by one. */
 		standing = paxos_alarm_highest(PAXOS_ALARM_DIVERGENCE);
-		paxos_alarm_raise(PAXOS_ALARM_DIVERGENCE, standing != 0 ? standing : differs, detail);
+		paxos_damage_diverged(standing != 0 ? standing : differs, detail);
 	}
 	else if (agree > differ + unknown)
 	{
 		/* Repaired, or those it differed from are gone.  Not before enough is known:
 		 * the alarm may be an earlier life's. */
-		paxos_alarm_clear_range(PAXOS_ALARM_DIVERGENCE, 0, PG_INT64_MAX);
+		paxos_damage_agrees();
 	}
 	pfree(why.data);
 }

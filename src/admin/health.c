@@ -35,6 +35,7 @@
 #include "session/draining.h"
 #include "session/fitness.h"
 #include "session/wait.h"
+#include "tables/damage.h"
 
 PG_FUNCTION_INFO_V1(paxos_health);
 
@@ -85,6 +86,8 @@ why_no_member(void)
 		return "This node is draining.";
 	if (paxos_alarm_highest(PAXOS_ALARM_DIVERGENCE) != 0)
 		return "The rows of this node differ from those of the others.";
+	if ((paxos_damage() & PAXOS_DAMAGED_INDEXES) != 0)
+		return "The indexes of this node may be out of order.";
 	return NULL;
 }
 

@@ -1,13 +1,17 @@
 /*
  * admission.c
- *	  The clients of a closed database (replicated/closed.c): they get 57P03, on which libpq tries the next host of its list.
+ *	  Whether this node may serve, and what happens to its clients if not.
+ *
+ * It may not if its database is closed (replicated/closed.c), or its consensus tables are damaged (tables/damage.c).  Clients
+ * then get 57P03, on which libpq tries the next host of its list.  If only some tables are replicated, damage concerns only the
+ * statements that use them.
  *
  * A client is checked at its login, before each statement, and before it commits a change.  The last check is for a
  * statement that was running when the database was closed, and for the large-object calls of libpq, which pass no other hook.
  *
  * Superusers and the nodes' role operate the server.  Members of pg_monitor can watch it, but commit no change.  They are all
  * told that the node is read-only (reads/read_only_report.c).  With paxos.refuse_superusers, the network admits only
- * nodes and paxosctl.
+ * nodes and paxosctl.  Damaged data is withheld from them, too (drain/withheld.c), until they SET paxos.closed = off.
  *
  * "paxosctl run" sets paxos.closed in a configuration file, because it must close the server before there is a database, and
  * until a majority of the peers votes.  That refuses logins to all databases.
@@ -20,23 +24,31 @@
 
 #include "access/xlog.h"
 #include "catalog/pg_authid.h"
+#include "commands/dbcommands.h"
 #include "miscadmin.h"
 #include "storage/ipc.h"
 #include "utils/acl.h"
+#include "utils/guc_tables.h"
 
 #include "base/catalog_scan.h"
 #include "base/clusters.h"
 #include "base/own_objects.h"
 #include "base/places.h"
+#include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/sleep.h"
 #include "drain/admission.h"
 #include "guard/reserve.h"
+#include "hooks/login_triggers.h"
 #include "net/connection.h"
 #include "replicated/closed.h"
+#include "replicated/database.h"
 #include "replicated/server.h"
 #include "session/wait.h"
+#include "tables/damage.h"
+#include "writeset/commit.h"
+#include "writeset/propose.h"
 
 #define START_POLL_MS 10
 
@@ -47,12 +59,45 @@ typedef enum Access
 	OPERATES
 } Access;
 
+typedef enum Trouble
+{
+	MAY_SERVE,
+	LACKS_DATA,
+	DIVERGED,
+	BAD_INDEXES
+} Trouble;
+
+static const char *const reasons[] = {
+	[LACKS_DATA] = "The server has not finished joining its cluster, has left it, or is a witness.",
+	[DIVERGED] = "The rows of this node differ from those of the others.",
+	[BAD_INDEXES] = "The collation library has changed, so indexes may be out of order."};
+
 bool paxos_refuse_superusers = false;
 
 static pg_atomic_uint64 *mark = NULL;          /* of a client's database, if that has a cluster */
 static uint64 known_open = PAXOS_MARK_UNKNOWN; /* a value of it that needs no further look */
 static bool is_logging_in = false;
 static bool is_further = false; /* its database has a place (base/places.c) */
+
+/* The one predicate.  What a former member has found out about its tables no longer counts. */
+static Trouble
+trouble(void)
+{
+	uint32 damage = paxos_damage();
+
+	if (mark != NULL && pg_atomic_read_u64(mark) == PAXOS_MARK_CLOSED)
+		return LACKS_DATA;
+	if (damage == 0 || (mark == NULL && !paxos_is_user_session) ||
+		!paxos_takes_part(*(volatile PaxosMembership *) &paxos_shared->membership))
+		return MAY_SERVE;
+	return (damage & PAXOS_DAMAGED_ROWS) != 0 ? DIVERGED : BAD_INDEXES;
+}
+
+static bool
+is_damaged(void)
+{
+	return trouble() > LACKS_DATA;
+}
 
 static bool
 claims_to_be_ours(void)
@@ -65,7 +110,8 @@ static Access
 access_of(Oid role)
 {
 	bool is_local = MyProcPort->raddr.addr.ss_family == AF_UNIX;
-	bool only_ours = (is_further || (paxos_refuse_superusers && !is_local)) && !claims_to_be_ours();
+	bool only_ours = (is_further || (paxos_refuse_superusers && !is_local)) && !is_damaged() &&
+					 !claims_to_be_ours();
 
 	if (superuser_arg(role))
 		return only_ours ? REFUSED : OPERATES;
@@ -74,18 +120,22 @@ access_of(Oid role)
 	return !only_ours && paxos_role_belongs(role, ROLE_PG_MONITOR) ? WATCHES : REFUSED;
 }
 
+static int
+errdetail_trouble(void)
+{
+	return errdetail_internal("%s", reasons[Max(trouble(), LACKS_DATA)]);
+}
+
 static void
 refuse(bool failed_login)
 {
-	ereport(FATAL,
-			(errcode(ERRCODE_CANNOT_CONNECT_NOW),
-			 errmsg("database \"%s\" is closed on this server", MyProcPort->database_name),
-			 errdetail(
-				 "The server has not finished joining its cluster, has left it, or is a witness."),
-			 failed_login ? errdetail_log("Authentication has also failed for user \"%s\".",
-										  MyProcPort->user_name)
-						  : 0,
-			 errhint("Connect to another node.")));
+	ereport(FATAL, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
+					errmsg("database \"%s\" is closed on this server", MyProcPort->database_name),
+					errdetail_trouble(),
+					failed_login ? errdetail_log("Authentication has also failed for user \"%s\".",
+												 MyProcPort->user_name)
+								 : 0,
+					errhint("Connect to another node.")));
 }
 
 /* The learner loads the mark as soon as the server accepts connections.  Without it, the end of the login decides. */
@@ -138,6 +188,7 @@ paxos_admission_at_login(const Port *port, int status)
 {
 	int cluster;
 	Oid role;
+	bool damaged;
 
 	if (status == STATUS_EOF || port->database_name[0] == '\0')
 		return;
@@ -146,7 +197,9 @@ paxos_admission_at_login(const Port *port, int status)
 	check_place(port, cluster, status);
 	if (cluster >= 0)
 		mark = paxos_mark_of(cluster);
-	if (!paxos_closed_setting && (mark == NULL || pg_atomic_read_u64(mark) > PAXOS_MARK_CLOSED))
+	damaged = is_damaged() && paxos_login_was_replicated();
+	if (!paxos_closed_setting && !damaged &&
+		(mark == NULL || pg_atomic_read_u64(mark) > PAXOS_MARK_CLOSED))
 		return;
 
 	/* Nodes and paxosctl report why their login has failed. */
@@ -155,7 +208,7 @@ paxos_admission_at_login(const Port *port, int status)
 		return;
 	if (!paxos_closed_setting)
 		await_mark();
-	if (paxos_closed_setting || pg_atomic_read_u64(mark) == PAXOS_MARK_CLOSED)
+	if (paxos_closed_setting || damaged || trouble() == LACKS_DATA)
 		refuse(status != STATUS_OK);
 }
 
@@ -171,7 +224,8 @@ finish_login(void)
 		refuse_unfinished(MyProcPort->database_name);
 	if (mark != NULL)
 		paxos_mark_load();
-	if (paxos_closed_setting && access_of(GetAuthenticatedUserId()) == REFUSED)
+	if ((paxos_closed_setting || (is_damaged() && paxos_database_replicated())) &&
+		access_of(GetAuthenticatedUserId()) == REFUSED)
 		refuse(false);
 	if (mark != NULL && pg_atomic_read_u64(mark) != PAXOS_MARK_CLOSED)
 		known_open = pg_atomic_read_u64(mark);
@@ -187,14 +241,52 @@ check(Access needed)
 		return;
 	if (now != PAXOS_MARK_CLOSED && (TimestampTz) now <= GetCurrentTransactionStartTimestamp())
 		known_open = now;
-	else if (!paxos_statement_has_sent() && access_of(GetAuthenticatedUserId()) < needed)
+	if ((now != known_open || (is_damaged() && paxos_database_replicated())) &&
+		!paxos_statement_has_sent() && access_of(GetAuthenticatedUserId()) < needed)
 		refuse(false);
 }
 
 static inline bool
 needs_check(void)
 {
-	return mark != NULL && pg_atomic_read_u64(mark) != known_open;
+	return mark != NULL && (pg_atomic_read_u64(mark) != known_open || paxos_damage() != 0);
+}
+
+/* Nodes and paxosctl know what they are doing.  So does a session that has turned the setting off itself. */
+static bool
+is_exempt(void)
+{
+	static const struct config_generic *setting = NULL;
+
+	if (setting == NULL)
+		setting = paxos_setting_record(PAXOS_CLOSED_SETTING);
+	if (!paxos_closed_setting && setting->source >= PGC_S_CLIENT)
+		return true;
+	return claims_to_be_ours() && access_of(GetAuthenticatedUserId()) == OPERATES;
+}
+
+PaxosWithheld
+paxos_admission_withholds(void)
+{
+	if (likely(!needs_check()) || !is_damaged() || !IsTransactionState() || proc_exit_inprogress ||
+		paxos_statement_has_sent() || is_exempt())
+		return PAXOS_WITHHOLDS_NOTHING;
+	return paxos_database_replicated() ? PAXOS_WITHHOLDS_DATABASE
+									   : PAXOS_WITHHOLDS_CONSENSUS_TABLES;
+}
+
+void
+paxos_admission_reject(void)
+{
+	ereport(
+		ERROR,
+		(errcode(ERRCODE_CANNOT_CONNECT_NOW),
+		 is_damaged() && !paxos_database_replicated()
+			 ? errmsg("consensus tables are closed on this server")
+			 : errmsg("database \"%s\" is closed on this server", get_database_name(MyDatabaseId)),
+		 errdetail_trouble(),
+		 errhint("Connect to another node.  To inspect or repair this one, a superuser can run "
+				 "\"SET " PAXOS_CLOSED_SETTING " = off\".")));
 }
 
 void
@@ -211,4 +303,8 @@ paxos_admission_before_commit(void)
 		finish_login();
 	else if (unlikely(needs_check()) && TransactionIdIsValid(GetTopTransactionIdIfAny()))
 		check(OPERATES);
+
+	/* A write set can have been computed from bad rows, also by a job that has no client. */
+	if (unlikely(is_damaged()) && paxos_writeset_pending() && !paxos_commit_begun() && !is_exempt())
+		paxos_admission_reject();
 }

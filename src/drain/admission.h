@@ -1,6 +1,6 @@
 /*
  * admission.h
- *	  The clients of a closed database (drain/admission.c).
+ *	  Whether this node may serve, and what happens to its clients if not (drain/admission.c).
  */
 #ifndef PAXOS_DRAIN_ADMISSION_H
 #define PAXOS_DRAIN_ADMISSION_H
@@ -19,5 +19,18 @@ extern void paxos_admission_before_statement(void);
 
 /* Before the transaction's write set is proposed. */
 extern void paxos_admission_before_commit(void);
+
+/* What a session that has been admitted cannot use now (drain/withheld.c). */
+typedef enum PaxosWithheld
+{
+	PAXOS_WITHHOLDS_NOTHING,
+	PAXOS_WITHHOLDS_CONSENSUS_TABLES,
+	PAXOS_WITHHOLDS_DATABASE
+} PaxosWithheld;
+
+extern PaxosWithheld paxos_admission_withholds(void);
+
+/* Raises ERROR, with the reason and the remedy. */
+extern void paxos_admission_reject(void);
 
 #endif /* PAXOS_DRAIN_ADMISSION_H */

@@ -37,6 +37,7 @@
 #include "deadlocks/session.h"
 #include "drain/admission.h"
 #include "drain/clients.h"
+#include "drain/withheld.h"
 #include "extensions/script.h"
 #include "feed/owner_rows.h"
 #include "gate/index_function.h"
@@ -245,6 +246,7 @@ check_permissions(PAXOS_PERMISSIONS_ARGUMENTS)
 	/* Without an error, this asks whether a foreign key may be validated by a query.  That would see the rows. */
 	if ((!report && paxos_rows_are_hidden) || !paxos_own_reads_permitted(permissions, report))
 		return false;
+	paxos_withheld_check_tables(PAXOS_PERMISSIONS_RANGE_TABLE);
 	paxos_own_check_inserts(permissions);
 	return previous.check_permissions == NULL ||
 		   previous.check_permissions(PAXOS_PERMISSIONS_PASSED);
@@ -318,6 +320,7 @@ utility_behind(PaxosUtility *u)
 
 static PaxosUtilityHandler *const utility_chain[] = {
 	copy_procedure_call,
+	paxos_withheld_utility,
 	paxos_preload_utility,
 	paxos_read_only_utility,
 	paxos_unplanned_calls_utility,
@@ -354,9 +357,9 @@ utility(PlannedStmt *pstmt, const char *query_string, bool read_only_tree,
 
 /* These see every access, which includes each function that a query calls. */
 static PaxosAccessHandler *const access_chain[] = {
-	paxos_sequence_calls_access,  paxos_dependents_access,     paxos_own_tables_access,
-	paxos_unplanned_calls_access, paxos_logical_target_access, paxos_large_object_access,
-	paxos_other_database_access,  paxos_analyze_access,
+	paxos_withheld_access,     paxos_sequence_calls_access,  paxos_dependents_access,
+	paxos_own_tables_access,   paxos_unplanned_calls_access, paxos_logical_target_access,
+	paxos_large_object_access, paxos_other_database_access,  paxos_analyze_access,
 };
 
 /* Then these, if an object is created, altered or dropped. */

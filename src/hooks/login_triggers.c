@@ -19,7 +19,6 @@
 #include "storage/shmem.h"
 #include "utils/acl.h"
 
-#include "base/alarm.h"
 #include "base/catalog_scan.h"
 #include "base/clusters.h"
 #include "base/compat.h"
@@ -32,6 +31,7 @@
 #include "reads/availability.h"
 #include "replicated/database.h"
 #include "session/wait.h"
+#include "tables/damage.h"
 
 /* As long as other waits at a login (reads/availability.c). */
 #define PATIENCE_ELECTION_TIMEOUTS 3
@@ -55,6 +55,12 @@ paxos_login_triggers_shmem_init(void)
 		pg_atomic_init_u32(was_replicated, 0);
 }
 
+bool
+paxos_login_was_replicated(void)
+{
+	return pg_atomic_read_u32(was_replicated) != 0;
+}
+
 static bool
 is_administrator(Oid role)
 {
@@ -67,7 +73,7 @@ can_write(void)
 {
 	px_usec patience = (px_usec) paxos_election_timeout_ms * 1000 * PATIENCE_ELECTION_TIMEOUTS;
 
-	return paxos_alarm_highest(PAXOS_ALARM_DIVERGENCE) == 0 && paxos_try_catch_up() &&
+	return paxos_damage() == 0 && paxos_try_catch_up() &&
 		   paxos_caught_up_in_time(paxos_now_us() + patience) && paxos_try_become_fit();
 }
 
@@ -85,7 +91,7 @@ paxos_login_triggers_admit(const Port *port)
 {
 	Oid role;
 
-	if (!paxos_serves_client() || pg_atomic_read_u32(was_replicated) == 0 ||
+	if (!paxos_serves_client() || !paxos_login_was_replicated() ||
 		!has_login_triggers(port->database_name))
 		return;
 	role = get_role_oid(port->user_name, true);

@@ -13,6 +13,9 @@ extern void paxos_login_triggers_admit(const Port *port);
 /* At the end of the login's transaction, with all settings in place. */
 extern void paxos_login_triggers_decide(void);
 
+/* Was the database replicated at the last login?  Authentication cannot read its tables. */
+extern bool paxos_login_was_replicated(void);
+
 extern Size paxos_login_triggers_shmem_size(void);
 extern void paxos_login_triggers_shmem_init(void);
 

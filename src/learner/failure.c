@@ -42,6 +42,7 @@
 #include "learner/failure_order.h"
 #include "learner/state.h"
 #include "session/running_command.h"
+#include "tables/damage.h"
 
 /* An error counts when so many attempts in a row have met it in the same command. */
 #define REPEATS 3
@@ -583,7 +584,7 @@ report_overruled(const PaxosFailureRecord *order)
 						 order->command, order->slot);
 
 	if (paxos_alarm_highest(PAXOS_ALARM_DIVERGENCE) == 0)
-		paxos_alarm_raise(PAXOS_ALARM_DIVERGENCE, order->slot, why);
+		paxos_damage_diverged(order->slot, why);
 	if (!paxos_shared->stuck)
 		paxos_learner_stuck(paxos_learner.committed.applied + 1, why);
 }
@@ -605,7 +606,7 @@ paxos_failure_snapshot_done(bool loaded)
 	if (loaded && paxos_orders_overruling() != NULL)
 	{
 		paxos_orders_rebuilt();
-		paxos_alarm_clear_range(PAXOS_ALARM_DIVERGENCE, 0, PG_INT64_MAX);
+		paxos_damage_agrees();
 	}
 }
 

@@ -89,6 +89,7 @@
 #include "session/wake.h"
 #include "session/yield.h"
 #include "snapshot/load.h"
+#include "tables/damage.h"
 #include "tables/library.h"
 
 /* One transaction takes no more than this, so that results and the watermark
@@ -829,6 +830,8 @@ paxos_learner_load(void)
 	ForceSyncCommit();
 	CommitTransactionCommand();
 	paxos_learner.library_changed = paxos_library_look(true);
+	if (!paxos_witness)
+		paxos_damage_recall(now.applied);
 
 	paxos_learner.loaded = paxos_learner.removal_applied = false;
 	paxos_learner.committed = now;

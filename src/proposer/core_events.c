@@ -138,7 +138,8 @@ paxos_compare_digests(PaxosLife *life)
 	life->compare_at = life->now + COMPARE_US;
 	for (int i = 0; i < life->n_peers; i++)
 	{
-		if (life->peers[i]->node != life->self)
+		/* A witness has no digests, so nobody waits for its answer. */
+		if (life->peers[i]->node != life->self && !life->peers[i]->look.witness)
 			all[n++] = life->peers[i]->divergence;
 	}
 	paxos_divergence_judge(all, n); /* the answers of the last round */

@@ -5,7 +5,7 @@
  *
  * Clients ask in two ways.  libpq looks at the value of default_transaction_read_only that is reported at
  * login.  pgJDBC and older versions of libpq run SHOW transaction_read_only.  Both get "on" from a node
- * that is unavailable (reads/availability.c), is unfit or has diverged.  During an election the answer waits for
+ * that is unavailable (reads/availability.c), is unfit or is damaged.  During an election the answer waits for
  * the outcome, because every node would have to say "on".  A node that is draining or closed says "on" regardless of the setting.
  *
  * Only the answers change.  No transaction is made read-only, so nothing fails with 25006, the functions
@@ -20,7 +20,6 @@
 #include "libpq/pqformat.h"
 #include "miscadmin.h"
 
-#include "base/alarm.h"
 #include "base/flag.h"
 #include "base/require.h"
 #include "base/settings.h"
@@ -31,14 +30,15 @@
 #include "replicated/database.h"
 #include "session/draining.h"
 #include "session/fitness.h"
+#include "tables/damage.h"
 
 static bool logged_in = false;
 static bool reported_on = false;
 
 static bool
-has_diverged(void)
+is_damaged(void)
 {
-	return paxos_alarm_highest(PAXOS_ALARM_DIVERGENCE) != 0;
+	return paxos_damage() != 0;
 }
 
 static bool
@@ -50,7 +50,7 @@ turns_clients_away(void)
 static bool
 looks_writable(void)
 {
-	return paxos_looks_available() && paxos_is_fit(paxos_shared->node_id) && !has_diverged();
+	return paxos_looks_available() && paxos_is_fit(paxos_shared->node_id) && !is_damaged();
 }
 
 /* The read index proves that a leader with a majority can be reached.  A server that is starting may turn out to have no cluster. */
@@ -60,7 +60,7 @@ must_say_read_only(void)
 	if (turns_clients_away())
 		return paxos_serves_client();
 	return paxos_report_read_only && paxos_session_uses_cluster() && paxos_serves_client() &&
-		   (has_diverged() || !paxos_try_catch_up() || !paxos_try_become_fit()) &&
+		   (is_damaged() || !paxos_try_catch_up() || !paxos_try_become_fit()) &&
 		   paxos_session_uses_cluster();
 }
 

@@ -32,6 +32,7 @@
 #include "session/fitness.h"
 #include "table_locks/statement.h"
 #include "table_locks/table_lock.h"
+#include "tables/damage.h"
 
 /* For the modes that are taken on all nodes; see LockTableAclCheck(). */
 #ifdef ACL_MAINTAIN
@@ -285,7 +286,8 @@ paxos_may_maintain(Oid relid)
 
 /*
  * A statement on several tables commits after each, and no hook precedes the next.  Locking all at once would block them
- * for too long.  An unfit node must not wait for the others, because it may need REINDEX in order to catch up.
+ * for too long.  An unfit node must not wait for the others, because it may need REINDEX in order to catch up.  Nor
+ * must one whose indexes are damaged, which can be stuck before it is found unfit.
  */
 void
 paxos_lock_for_maintenance(const Node *stmt, bool top_level)
@@ -294,7 +296,8 @@ paxos_lock_for_maintenance(const Node *stmt, bool top_level)
 	Oid locked = InvalidOid;
 	Oid table;
 
-	if (name == NULL || !paxos_locks_tables_everywhere() || !paxos_is_fit(paxos_shared->node_id))
+	if (name == NULL || !paxos_locks_tables_everywhere() || !paxos_is_fit(paxos_shared->node_id) ||
+		(paxos_damage() & PAXOS_DAMAGED_INDEXES) != 0)
 		return;
 	if (IsA(stmt, VacuumStmt))
 		PreventInTransactionBlock(top_level, "VACUUM");

@@ -69,6 +69,7 @@
 #include "base/own_objects.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
+#include "tables/damage.h"
 #include "tables/library.h"
 #include "tables/object.h"
 #include "tables/stored_tree.h"
@@ -452,11 +453,13 @@ paxos_library_look(bool begins)
 							 names.data);
 		else
 			appendStringInfoString(&detail, "no consensus table depends on it");
+		paxos_damage_of_indexes(n_waiting > 0);
 		paxos_alarm_raise(PAXOS_ALARM_LIBRARY, 0, detail.data);
 	}
 	else if (!changed)
 	{
 		forget_list();
+		paxos_damage_of_indexes(false);
 		(void) paxos_alarm_clear(PAXOS_ALARM_LIBRARY, 0);
 	}
 	PopActiveSnapshot();

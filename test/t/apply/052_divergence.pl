@@ -65,6 +65,8 @@ is(alarms(@others, $y), '', 'the others raise none');
 PaxosCluster::poll('the others have compared, too', sub { PaxosCluster::Node::slurp($leader->logfile) =~ /the state of node $x->{number} differs/ });
 pass('but say so in their logs');
 is(verify($leader, 't'), expect(5, $x->{number} => 'f'), 'paxos_verify() names it, too');
+$x->fails($_, '57P03', qr/consensus tables are closed on this server/, "it is not served: $_") for 'TABLE u', q{SELECT paxos_kv_get('k')};
+is($x->sql('CREATE TABLE own (id int); INSERT INTO own VALUES (1) RETURNING id; DROP TABLE own'), 1, 'local tables are');
 
 # It survives a restart, as the running digest does.
 $x->restart;
@@ -85,7 +87,7 @@ seek $f, $pos, 0;
 print $f pack('v2', 2, 5000);
 close $f;
 $y->start;
-PaxosCluster::poll('one row differs', sub { $y->sql("SELECT count(*) FROM u WHERE b <> 1.5") == 1 });
+PaxosCluster::poll('one row differs', sub { $y->sql("SET paxos.closed = off; SELECT count(*) FROM u WHERE b <> 1.5") == 1 });
 PaxosCluster::poll('verified', sub { verify($leader, 'u') eq expect(5, $y->{number} => 'f') });
 pass('paxos_verify() finds an edited file');
 await_alarm($y, 'and raises the alarm there');

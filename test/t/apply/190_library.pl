@@ -1,5 +1,5 @@
 # A rolling upgrade of the operating system, with a C library that orders text otherwise: the
-# upgraded node says so, goes on with what does not depend on that order, and with the rest
+# upgraded node says so and serves nobody.  It applies what does not depend on that order, and the rest
 # when its indexes have been rebuilt (src/tables/library.c).  Another definition of a locale
 # stands for the new library, and a version written down by hand for that of the old one.
 # Rows that differ for whatever reason are found and repaired in 052_divergence.pl.
@@ -70,6 +70,7 @@ $leader->sql("CREATE TABLE wing_b PARTITION OF wing FOR VALUES FROM ('t') TO (MA
 $leader->sql("INSERT INTO wing VALUES ('ann'), ('tom'), ('zoe')");
 $c->await_equal;
 my $round = 0;
+my @inspect = (options => '-c paxos.closed=off');
 for my $n ($by_call, $by_hand, $c->node($leader->id))
 {
 	my $id = 'node ' . $n->id;
@@ -80,16 +81,17 @@ for my $n ($by_call, $by_hand, $c->node($leader->id))
 	$n->poll_sql("SELECT count(*) FROM paxos.alarms WHERE alarm = 'library changed'", 1);
 	like($n->sql("SELECT detail, hint FROM paxos.alarms WHERE alarm = 'library changed'"),
 		qr/version 1\.0 of its collation, the system has .*: guest, note, wing, wing_a, wing_b\|.*CALL paxos_rebuild_text\(\)/, "$id: the alarm names the table and the remedy");
-	cmp_ok($n->sql($found), '<', 1500, "$id: by the index some rows are not found");
+	$n->fails($found, '57P03', qr/closed on this server.*indexes may be out of order/s, "$id does not serve");
+	cmp_ok($n->sql($found, @inspect), '<', 1500, "$id: by the index some rows are not found");
 
 	$other->sql("INSERT INTO seat VALUES ($round, 'tom$round')");
-	$n->poll_sql("SELECT count(*) FROM seat", $round);
+	$n->poll_sql("SET paxos.closed = off; SELECT count(*) FROM seat", $round);
 	pass("$id goes on with a table that orders no text");
-	$n->fails($_, '55000', qr/indexes of table "guest" may be out of order.*paxos_rebuild_text/s, "$id: its own sessions may not: $_")
+	$n->fails($_, '55000', qr/indexes of table "guest" may be out of order.*paxos_rebuild_text/s, "$id: its own sessions may not: $_", @inspect)
 	  for "INSERT INTO guest VALUES ('tom1', 1)", "BEGIN; INSERT INTO guest VALUES ('tom1', 1)", "SELECT paxos_delete_if('guest', '{\"name\": \"tom1\"}', '{}')";
 	is($other->sql("UPDATE guest SET n = $round WHERE name = 'zoe250' RETURNING n"), $round, 'the others can');
 	$n->poll_sql("SELECT stuck AND stuck_why ~ 'may be out of order.*paxos_rebuild_text' FROM paxos.status");
-	is($n->sql("SET paxos.read_consistency = local; SELECT count(*) FROM guest WHERE n = $round"), 0, "$id applies nothing to it");
+	is($n->sql("SET paxos.read_consistency = local; SELECT count(*) FROM guest WHERE n = $round", @inspect), 0, "$id applies nothing to it");
 	my $chosen = $other->sql("SELECT chosen FROM paxos.status");
 	$n->poll_sql("SELECT chosen >= $chosen FROM paxos.status");
 	pass("$id votes");
@@ -130,5 +132,6 @@ $by_call->poll_sql("SELECT detail ~ 'no consensus table depends on it' FROM paxo
 $c->await_leader->sql("INSERT INTO seat VALUES (100, 'una')");
 $c->await_equal;
 is($by_call->sql("SELECT string_agg(alarm, ',') FROM paxos.alarms"), 'library changed', 'a node without such tables says so and goes on');
+is($by_call->sql('SELECT holder FROM seat WHERE id = 100'), 'una', '... serving');
 system('rm', '-rf', values %library) if Test::More->builder->is_passing;
 done_testing;
