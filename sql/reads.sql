@@ -68,8 +68,9 @@ DEALLOCATE p;
 SET paxos.transparent_reads = off;
 SET paxos.table_locks = local;
 SET paxos.notify_always = off;
+SET paxos.refuse_superusers = on;
 SET paxos.advisory_lock_upgrade = off;
-SELECT name FROM pg_settings WHERE name ~ '^paxos.(transparent_reads|table_locks|notify_always|advisory_lock_upgrade)';
+SELECT name FROM pg_settings WHERE name ~ '^paxos.(transparent_reads|table_locks|notify_always|refuse_superusers|advisory_lock_upgrade)';
 SELECT pg_advisory_xact_lock_shared(1), pg_advisory_xact_lock(1);
 SELECT read_indexes + lease_reads AS before FROM paxos.stats \gset
 SELECT read_twice();

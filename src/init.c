@@ -32,7 +32,6 @@
 #include "ddl/bindings/explicit_operators.h"
 #include "deadlocks/session.h"
 #include "deadlocks/wait_exchange.h"
-#include "drain/admission.h"
 #include "drain/clients.h"
 #include "feed/change_wait.h"
 #include "guard/own_reads.h"
@@ -263,7 +262,8 @@ static void
 define_removed_settings(void)
 {
 	static const char *const names[] = {"paxos.advisory_lock_upgrade", "paxos.notify_always",
-										"paxos.table_locks", "paxos.transparent_reads"};
+										"paxos.refuse_superusers", "paxos.table_locks",
+										"paxos.transparent_reads"};
 	static char *values[lengthof(names)];
 
 	for (int i = 0; i < lengthof(names); i++)
@@ -481,10 +481,6 @@ define_settings(void)
 		PAXOS_CLOSED_SETTING, "Whether this server refuses the clients of the database.",
 		"It is set for a replicated database unless this server is a member that has the data.",
 		&paxos_closed_setting, false, PGC_SUSET, 0, NULL, NULL, paxos_show_closed);
-	DefineCustomBoolVariable("paxos.refuse_superusers",
-							 "Whether a closed database refuses superusers from the network.",
-							 "Nodes and paxosctl are still admitted.", &paxos_refuse_superusers,
-							 false, PGC_SIGHUP, 0, NULL, NULL, NULL);
 
 	DefineCustomIntVariable("paxos.max_sessions",
 							"Maximum number of leases (sessions) on this node.",

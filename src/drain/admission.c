@@ -10,8 +10,8 @@
  * statement that was running when the database was closed, and for the large-object calls of libpq, which pass no other hook.
  *
  * Superusers and the nodes' role operate the server.  Members of pg_monitor can watch it, but commit no change.  They are all
- * told that the node is read-only (reads/read_only_report.c).  With paxos.refuse_superusers, the network admits only
- * nodes and paxosctl.  Damaged data is withheld from them, too (drain/withheld.c), until they SET paxos.closed = off.
+ * told that the node is read-only (reads/read_only_report.c).  Since they can be applications, the data is withheld from them
+ * (drain/withheld.c) until they SET paxos.closed = off.
  *
  * "paxosctl run" sets paxos.closed in a configuration file, because it must close the server before there is a database, and
  * until a majority of the peers votes.  That refuses logins to all databases.
@@ -38,6 +38,7 @@
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/sleep.h"
+#include "base/stand_aside.h"
 #include "drain/admission.h"
 #include "guard/reserve.h"
 #include "hooks/login_triggers.h"
@@ -72,12 +73,34 @@ static const char *const reasons[] = {
 	[DIVERGED] = "The rows of this node differ from those of the others.",
 	[BAD_INDEXES] = "The collation library has changed, so indexes may be out of order."};
 
-bool paxos_refuse_superusers = false;
-
 static pg_atomic_uint64 *mark = NULL;          /* of a client's database, if that has a cluster */
 static uint64 known_open = PAXOS_MARK_UNKNOWN; /* a value of it that needs no further look */
 static bool is_logging_in = false;
+static bool is_dump = false;
 static bool is_further = false; /* its database has a place (base/places.c) */
+
+static GucSource
+source_of_setting(void)
+{
+	static const struct config_generic *setting = NULL;
+
+	if (setting == NULL)
+		setting = paxos_setting_record(PAXOS_CLOSED_SETTING);
+	return setting->source;
+}
+
+/* A session keeps the value that its database had at the login, so that counts only if nothing better is known. */
+static bool
+is_closed(void)
+{
+	uint64 now = mark != NULL ? pg_atomic_read_u64(mark) : PAXOS_MARK_UNKNOWN;
+
+	if (now == PAXOS_MARK_CLOSED)
+		return true;
+	return paxos_closed_setting && MyProcPort != NULL &&
+		   (source_of_setting() <= PGC_S_ARGV ||
+			(now == PAXOS_MARK_UNKNOWN && strcmp(paxos_show_closed(), "on") == 0));
+}
 
 /* The one predicate.  What a former member has found out about its tables no longer counts. */
 static Trouble
@@ -85,7 +108,7 @@ trouble(void)
 {
 	uint32 damage = paxos_damage();
 
-	if (mark != NULL && pg_atomic_read_u64(mark) == PAXOS_MARK_CLOSED)
+	if (is_closed())
 		return LACKS_DATA;
 	if (damage == 0 || (mark == NULL && !paxos_is_user_session) ||
 		!paxos_takes_part(*(volatile PaxosMembership *) &paxos_shared->membership))
@@ -105,13 +128,11 @@ claims_to_be_ours(void)
 	return paxos_client_claims_node() || strcmp(paxos_client_application(), "paxosctl") == 0;
 }
 
-/* A superuser gains nothing by a false name.  The setting guards against mistakes. */
+/* A further database without data is repaired from its root.  A superuser gains nothing by a false name. */
 static Access
 access_of(Oid role)
 {
-	bool is_local = MyProcPort->raddr.addr.ss_family == AF_UNIX;
-	bool only_ours = (is_further || (paxos_refuse_superusers && !is_local)) && !is_damaged() &&
-					 !claims_to_be_ours();
+	bool only_ours = is_further && !is_damaged() && !claims_to_be_ours();
 
 	if (superuser_arg(role))
 		return only_ours ? REFUSED : OPERATES;
@@ -193,6 +214,7 @@ paxos_admission_at_login(const Port *port, int status)
 	if (status == STATUS_EOF || port->database_name[0] == '\0')
 		return;
 	is_logging_in = true;
+	is_dump = strncmp(paxos_client_application(), "pg_dump", strlen("pg_dump")) == 0;
 	cluster = paxos_cluster_use_database(port->database_name);
 	check_place(port, cluster, status);
 	if (cluster >= 0)
@@ -256,23 +278,40 @@ needs_check(void)
 static bool
 is_exempt(void)
 {
-	static const struct config_generic *setting = NULL;
-
-	if (setting == NULL)
-		setting = paxos_setting_record(PAXOS_CLOSED_SETTING);
-	if (!paxos_closed_setting && setting->source >= PGC_S_CLIENT)
+	if (!paxos_closed_setting && source_of_setting() >= PGC_S_CLIENT)
 		return true;
 	return claims_to_be_ours() && access_of(GetAuthenticatedUserId()) == OPERATES;
+}
+
+/* The programs of a major upgrade, which copy the local tables of a server that has left and dropped the extension. */
+static bool
+may_be_upgrading(void)
+{
+	return !paxos_extension_here() && superuser_arg(GetAuthenticatedUserId()) &&
+		   (is_dump || strcmp(paxos_client_application(), "pg_restore") == 0 ||
+			MyProcPort->raddr.addr.ss_family == AF_UNIX);
 }
 
 PaxosWithheld
 paxos_admission_withholds(void)
 {
-	if (likely(!needs_check()) || !is_damaged() || !IsTransactionState() || proc_exit_inprogress ||
-		paxos_statement_has_sent() || is_exempt())
+	Trouble found;
+
+	if (likely(!needs_check() && !paxos_closed_setting) || MyProcPort == NULL ||
+		paxos_client_is_node() || is_logging_in || !IsTransactionState() || proc_exit_inprogress ||
+		IsBinaryUpgrade)
 		return PAXOS_WITHHOLDS_NOTHING;
-	return paxos_database_replicated() ? PAXOS_WITHHOLDS_DATABASE
-									   : PAXOS_WITHHOLDS_CONSENSUS_TABLES;
+	found = trouble();
+	if (found == MAY_SERVE || paxos_statement_has_sent() || is_exempt() || may_be_upgrading())
+		return PAXOS_WITHHOLDS_NOTHING;
+	return found == LACKS_DATA || paxos_database_replicated() ? PAXOS_WITHHOLDS_DATABASE
+															  : PAXOS_WITHHOLDS_CONSENSUS_TABLES;
+}
+
+void
+paxos_admission_note_dump(void)
+{
+	is_dump = true;
 }
 
 void
@@ -294,6 +333,10 @@ paxos_admission_before_statement(void)
 {
 	if (unlikely(needs_check()))
 		check(WATCHES);
+
+	/* It may need no more than the catalogs to write a dump that lacks everything. */
+	if (unlikely(is_dump) && paxos_admission_withholds() == PAXOS_WITHHOLDS_DATABASE)
+		paxos_admission_reject();
 }
 
 void

@@ -8,8 +8,6 @@
 #include "access/xact.h"
 #include "libpq/libpq-be.h"
 
-extern bool paxos_refuse_superusers;
-
 /* Each of these raises FATAL for a client that must go elsewhere. */
 
 /* At the end of authentication, whether it has succeeded or not. */
@@ -29,6 +27,9 @@ typedef enum PaxosWithheld
 } PaxosWithheld;
 
 extern PaxosWithheld paxos_admission_withholds(void);
+
+/* The client is pg_dump, whatever its application name. */
+extern void paxos_admission_note_dump(void);
 
 /* Raises ERROR, with the reason and the remedy. */
 extern void paxos_admission_reject(void);

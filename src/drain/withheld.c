@@ -15,6 +15,7 @@
 #include "access/transam.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_proc.h"
+#include "utils/acl.h"
 #include "utils/lsyscache.h"
 
 #include "base/own_objects.h"
@@ -22,6 +23,7 @@
 #include "base/shmem.h"
 #include "drain/admission.h"
 #include "drain/withheld.h"
+#include "guard/reserve.h"
 #include "replicated/closed.h"
 #include "roles/other_database.h"
 #include "tables/table.h"
@@ -121,6 +123,7 @@ is_allowed(Node *statement)
 		/* These affect one node anyway. */
 		case T_AlterCollationStmt:
 		case T_AlterDatabaseRefreshCollStmt:
+		case T_AlterDatabaseStmt:
 		case T_AlterSystemStmt:
 		case T_CheckPointStmt:
 		case T_ClusterStmt:
@@ -134,6 +137,9 @@ is_allowed(Node *statement)
 
 			return query->utilityStmt == NULL || is_allowed(query->utilityStmt);
 		}
+		case T_AlterRoleStmt: /* each node has its own role for the others */
+			return paxos_role_belongs(get_rolespec_oid(((AlterRoleStmt *) statement)->role, true),
+									  get_role_oid(PAXOS_PEER_ROLE, true));
 		case T_CallStmt:
 			return paxos_is_own_object(ProcedureRelationId,
 									   ((CallStmt *) statement)->funcexpr->funcid);
@@ -159,15 +165,29 @@ is_allowed(Node *statement)
 	}
 }
 
+/* pg_dump sends that before it reads anything. */
+static bool
+is_sign_of_dump(const Node *statement)
+{
+	const VariableSetStmt *set = (const VariableSetStmt *) statement;
+
+	return IsA(statement, VariableSetStmt) && set->name != NULL &&
+		   strcmp(set->name, "synchronize_seqscans") == 0;
+}
+
 void
 paxos_withheld_utility(PaxosUtility *u)
 {
 	Node *statement = u->pstmt->utilityStmt;
 
 	if (u->context == PROCESS_UTILITY_TOPLEVEL &&
-		unlikely(paxos_admission_withholds() == PAXOS_WITHHOLDS_DATABASE) &&
-		!is_allowed(statement) &&
-		!(paxos_is_meant_for_this_node() && GetCommandLogLevel(statement) == LOGSTMT_DDL))
-		paxos_admission_reject();
+		unlikely(paxos_admission_withholds() == PAXOS_WITHHOLDS_DATABASE))
+	{
+		if (is_sign_of_dump(statement))
+			paxos_admission_note_dump();
+		else if (!is_allowed(statement) &&
+				 !(paxos_is_meant_for_this_node() && GetCommandLogLevel(statement) == LOGSTMT_DDL))
+			paxos_admission_reject();
+	}
 	paxos_utility_pass(u);
 }

@@ -3,12 +3,12 @@
 
 -- The previous function has rejected those that this node has fetched since it has the new library.
 UPDATE paxos.setting SET value = NULL, error = NULL
-WHERE error IS NOT NULL AND name IN ('paxos.advisory_lock_upgrade', 'paxos.notify_always', 'paxos.table_locks', 'paxos.transparent_reads');
+WHERE error IS NOT NULL AND name IN ('paxos.advisory_lock_upgrade', 'paxos.notify_always', 'paxos.refuse_superusers', 'paxos.table_locks', 'paxos.transparent_reads');
 
 CREATE OR REPLACE FUNCTION paxos.fetch_settings(source int) RETURNS boolean
 LANGUAGE plpgsql VOLATILE STRICT SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET allow_system_table_mods = on AS $$
 DECLARE
-    removed constant text[] := '{paxos.advisory_lock_upgrade, paxos.notify_always, paxos.table_locks, paxos.transparent_reads}';
+    removed constant text[] := '{paxos.advisory_lock_upgrade, paxos.notify_always, paxos.refuse_superusers, paxos.table_locks, paxos.transparent_reads}';
     of_majority boolean;
     lists json[];
     wanted record;

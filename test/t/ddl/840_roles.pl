@@ -147,7 +147,7 @@ $n1->sql('CREATE ROLE by_createuser LOGIN IN ROLE readers', database => 'templat
 is(join('', map { has_role($n2, $_) } qw(local_peer local_one by_createuser)), '000', 'peers, and paxos.ddl = tables in any database, make local roles');
 $n1->sql('ALTER ROLE by_createuser');
 same_roles('a superuser replicates a local role by naming it', $n1, $n2, $witness);
-$witness->fails('CREATE ROLE here', '55000', qr/witness/, 'a witness refuses the statement');
+$witness->fails('SET paxos.closed = off; CREATE ROLE here', '55000', qr/witness/, 'a witness refuses the statement');
 $witness->fails('CREATE ROLE here', '55000', qr/witness/, '... also in another database', database => 'template1');
 is($witness->try('ALTER ROLE CURRENT_USER CONNECTION LIMIT -1', database => 'template1')->{err} =~ s/NOTICE.*//sr, '', '... unless the role is local');
 

@@ -65,7 +65,7 @@ for my $ddl (
 $source->sql("UPDATE untouched SET v = id WHERE id < 5;\n" x 100);
 is($source->sql("$LOCKED ('untouched')"), 'untouched', 'no table is spooled without need');
 
-$node->sql(q{SELECT nextval('hold.opened')});
+$node->sql(q{SET paxos.closed = off; SELECT nextval('hold.opened')});
 $node->poll_sql('SELECT voter FROM paxos.status');
 is($node->sql('SELECT attempts FROM paxos.snapshot_progress'), $attempts, 'the copy has not begun again');
 $c->same_everywhere("SELECT md5(string_agg(t::text, '' ORDER BY t::text)) FROM $_ t", "the rows of $_")

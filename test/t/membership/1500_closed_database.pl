@@ -14,6 +14,14 @@ $_->sql('CREATE ROLE web LOGIN; CREATE ROLE exporter LOGIN IN ROLE pg_monitor; G
 $n1->sql('CREATE TABLE orders (id int PRIMARY KEY) USING paxos; GRANT ALL ON orders TO web');
 
 my $REFUSED = qr/FATAL:  57P03: database "postgres" is closed on this server/;
+my $WITHHELD = qr/ERROR:  57P03: database "postgres" is closed on this server.*"SET paxos.closed = off"/s;
+
+sub dump_of
+{
+	my ($n, $name) = @_;
+	my $r = finish_program(start_program($n, [ qw(pg_dump -n public), $n->conninfo . " application_name=$name" ]));
+	return $r->{code} == 0 ? 'dumped' : $r->{err};
+}
 
 # The server that a client reaches, if the given one is first in its list of hosts.
 sub reached
@@ -61,7 +69,7 @@ sub remove
 
 # A local table of the same name keeps the snapshot from loading.
 sub obstruct { my ($n) = @_; return $n->sql('SET paxos.ddl = tables; CREATE TABLE orders () USING heap; RESET paxos.ddl') }
-sub give_way { my ($n) = @_; $n->sql('DROP TABLE orders'); return await_data($n) }
+sub give_way { my ($n) = @_; $n->sql('SET paxos.closed = off; DROP TABLE orders'); return await_data($n) }
 
 # ---- only some tables are replicated ----
 obstruct($n3);
@@ -93,7 +101,7 @@ is_open($n3, 'by the command, from any database');
 
 my ($idle, $in_block, $running, $asking, $outlasting) = map { $n3->session(user => 'web') } 1 .. 5;
 my $holder = $n3->session;
-$holder->query('SET paxos.advisory_locks = local; SELECT pg_advisory_lock(1)');
+$holder->query('SET paxos.closed = off; SET paxos.advisory_locks = local; SELECT pg_advisory_lock(1)');
 $in_block->query('BEGIN; SELECT lo_create(0)');
 $outlasting->query('BEGIN; SELECT 1');
 $running->ask('SET paxos.advisory_locks = local; SELECT pg_advisory_lock(1), lo_create(0)');
@@ -109,11 +117,12 @@ like($in_block->query('COMMIT'), $REFUSED, 'so is an open transaction');
 $holder->query('SELECT pg_advisory_unlock(1)');
 like($running->answer, $REFUSED, 'and a statement that was running');
 like($asking->answer, $REFUSED, 'also if it finds that the node is no member');
+$n3->fails('CREATE TABLE IF NOT EXISTS recent ()', '57P03', $WITHHELD, 'a superuser creates nothing that would obstruct the join');
 is($n3->sql('SELECT count(*) FROM pg_largeobject_metadata'), 0, 'none has left a change');
 $n1->sql('CREATE ROLE recent LOGIN');
 is(reached($n3, 'user=recent'), 'next', 'a client whose role has not arrived tries the next host');
 is($n3->sql('SELECT can_write FROM paxos_health()', user => 'exporter'), 'f', 'a member of pg_monitor can watch');
-$n3->fails('SELECT lo_create(0)', '57P03', $REFUSED, 'but not write', user => 'exporter');
+$n3->fails('SELECT lo_create(0)', '57P03', $WITHHELD, 'but not write', user => 'exporter');
 is(reached($n3, 'user=web dbname=template1'), 'it', 'other databases are served');
 $n3->fails('ALTER ROLE web NOLOGIN', '57P03', qr/is joining/, 'but change no role, which the snapshot would undo', database => 'template1');
 $n3->sql('SET paxos.ddl = tables; CREATE ROLE of_this_server', database => 'template1');
@@ -150,29 +159,33 @@ is_open($n3, 'after paxos_rejoin()');
 # ---- leaving ----
 $n3->sql('SELECT paxos_leave_cluster(force => true)');
 is_closed($n3, 'after leaving');
+$n3->sql('SET paxos.closed = off; CREATE TABLE own (id int); INSERT INTO own VALUES (1)');
+$n3->fails($_, '57P03', $WITHHELD, "a superuser needs a SET for $_")
+  for 'CREATE TABLE IF NOT EXISTS orders (id int)', 'INSERT INTO own VALUES (2)', 'TABLE own', 'COPY own TO STDOUT', 'SELECT 1 INTO one', 'DO $$BEGIN END$$',
+  'SELECT lo_create(0)', 'SELECT pg_advisory_lock(1)', 'NOTIFY news', q{SELECT pg_notify('news', '')}, 'TABLE paxos.kv', 'CREATE ROLE stray';
+is($n3->sql(q{VACUUM own; ALTER ROLE node PASSWORD 'new'; SELECT state FROM paxos.status, information_schema.tables WHERE table_name = 'own'}), 'no cluster', 'but not for maintenance, views and catalogs');
+is($n3->sql('TABLE own', name => 'paxosctl'), 1, 'nor does paxosctl');
+like(dump_of($n3, $_), qr/is closed on this server/, "pg_dump fails, as $_") for qw(pg_dump backup);
 $n1->sql(q{SELECT paxos_remove_member('new')});
 $n3->kill9;
 $n3->start;
 is_closed($n3, 'after a crash');
-$n3->sql('DROP EXTENSION paxos_ext; ALTER DATABASE postgres OWNER TO web');
+$n3->sql('DROP EXTENSION paxos_ext; SET paxos.closed = off; ALTER DATABASE postgres OWNER TO web');
 $n3->sql('ALTER DATABASE postgres RESET ALL', user => 'web', database => 'template1');
 $n3->restart;
 is_closed($n3, 'without the extension, whatever its owner resets');
 
-$n3->conf('paxos.refuse_superusers = on');
-$holder = $n3->session;
-$n3->reload;
-PaxosCluster::poll('the reload', sub { reached($n3, 'user=postgres') eq 'next' });
-like($holder->query('SELECT 1'), $REFUSED, 'paxos.refuse_superusers also ends their connections');
-is(reached($n3, 'user=postgres application_name=paxosctl'), 'it', 'but admits paxosctl');
-$n3->conf("paxos.refuse_superusers = off\npaxos.database = 'other'");
+$n3->fails('CREATE TABLE orders (id int)', '57P03', $WITHHELD, '... also to a superuser');
+is(dump_of($n3, $_), 'dumped', "... but pg_dump works for a major upgrade, as $_") for qw(pg_dump backup);
+$n3->conf("paxos.database = 'other'");
 $n3->restart;
 like($n3->try('SELECT 1', user => 'web')->{err}, qr/is closed on this server/, 'the mark holds if paxos.database no longer names the database');
+$n3->fails('TABLE own', '57P03', $WITHHELD, '... also for a superuser');
 $n3->conf("paxos.database = 'postgres'\npaxos.witness = on");
 $n3->restart;
 
 # ---- a witness ----
-$n3->sql('ALTER DATABASE postgres OWNER TO postgres; CREATE EXTENSION paxos_ext; ALTER DATABASE postgres RESET paxos.closed');
+$n3->sql('CREATE EXTENSION paxos_ext; ALTER DATABASE postgres RESET paxos.closed; ALTER DATABASE postgres OWNER TO postgres');
 add($n3);
 $n3->poll_sql('SELECT voter FROM paxos.status');
 is_closed($n3, 'on a witness');

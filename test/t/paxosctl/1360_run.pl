@@ -116,11 +116,11 @@ run($n1);
 says($n1, qr/waiting for 127.0.0.1:$n2->{port}: Connection refused/, 'a majority does not form a cluster without the last peer');
 PaxosCluster::poll('the third has started', sub { probe($n3, 'startup') == 0 });
 is(join(' ', map { probe($n1, $_) } qw(startup liveness readiness)), '0 0 5', '... and is alive, but not ready');
-like(sql($n1, 'TABLE item'), qr/FATAL:  database "app" is closed on this server/, '... and turns clients away');
+like(sql($n1, 'TABLE item'), qr/ERROR:  database "app" is closed on this server/, '... and turns clients away');
 like(finish_program(launch($n1, [ qw(psql -XAtw -c), 'SELECT 1', "host=127.0.0.1,127.0.0.1 port=$n3->{port},$n1->{port} user=unknown password=x" ]))->{err},
 	qr/is closed on this server.*port $n1->{port} failed/s, '... to the next host of their list, even if it lacks their role');
 like(finish_program(launch($n1, [ qw(psql -X -U shop -d app -h), $n1->{dir}, '-p', $n1->{port}, '-c', 'DELETE FROM item' ]))->{err},
-	qr/read-only transaction/, '... and takes no writes from local ones');
+	qr/read-only transaction|is closed on this server/, '... and takes no writes from local ones');
 is(probe($n2, 'liveness'), 6, 'without a server, the liveness probe fails');
 
 run($n2, PAXOS_SECRET_FILE => "$dir/other");
@@ -224,7 +224,7 @@ is(databases($n1) . in_wiki($n1, 'SELECT count(*) FROM page'), 'app:root later:r
 ok(PaxosCluster::poll('the setting', sub { slurp("$n1->{dir}/data/postgresql.auto.conf") =~ /^max_connections = '190'/m }), '... and the shared settings');
 is(sql($n1, q{SELECT count(*) FROM pg_roles WHERE rolname = 'intern'}), 0, '... and without a role that was dropped after the initialization');
 is(finish_program(launch($n2, [ qw(paxosctl leave -U shop -d app -h), $n2->{dir}, '-p', $n2->{port} ]))->{code}, 0, 'a node leaves');
-like(sql($n2, 'SELECT 1'), qr/is closed on this server/, '... and turns even a superuser away');
+like(sql($n2, 'CREATE TABLE item ()'), qr/is closed on this server/, '... and serves not even a superuser');
 
 kill 'TERM', map { $_->{run}{pid} } @nodes;
 is(finish_program($_->{run})->{code}, 0, 'all stop at once') for @nodes;

@@ -75,12 +75,12 @@ END
 
 	# A node that joins admits only superusers.
 	my $owner = $node->session;
-	$owner->query('SET ROLE app');
+	$owner->query('SET paxos.closed = off; SET ROLE app');
 	$source->sql("SELECT paxos_add_member('" . $node->member_conninfo . "', 'two')");
 	$node->poll_sql(q{SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'}, 1);
 	like($owner->query($SWAP), qr/55P03/, "$name: its schema cannot be renamed meanwhile");
 	$owner->close;
-	$node->sql(q{SELECT nextval('gate.opened')});
+	$node->sql(q{SET paxos.closed = off; SELECT nextval('gate.opened')});
 	PaxosSchema::await_snapshot($node, 0);
 	is($node->sql(q{SELECT string_agg(proowner::regrole::text, ' ') FROM pg_proc WHERE proname = 'f'}), 'app app', "$name: no function is left to the superuser");
 	$one->stop_all;

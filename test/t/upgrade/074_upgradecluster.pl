@@ -110,7 +110,7 @@ END
 	carry_out($manual->take('pg_upgradecluster')->{text} =~ s/\b(15|17)\b/$1 == 15 ? $old : $new/ger, 'the commands of the manual');
 	$runs->($new);
 	like($n3->sql('SELECT version()'), qr/^PostgreSQL $new\b/, "the server runs $new, on its port");
-	is($n3->sql('SELECT seven FROM ordinary'), 7, 'with its own tables');
+	is($n3->sql('SET paxos.closed = off; SELECT seven FROM ordinary'), 7, 'with its own tables');
 	like($n3->try('SELECT 1', user => 'web')->{err}, qr/is closed on this server/, 'and keeps clients out');
 	$join->($new);
 	$n3->sql_after_barrier("INSERT INTO seat VALUES (2, 'bob')");

@@ -309,7 +309,6 @@ server_command(void)
 	add_setting(&command, "shared_preload_libraries",
 				libraries_with_extension(users_setting("shared_preload_libraries")));
 	add_setting(&command, "paxos.database", database_setting(container.database));
-	add_setting(&command, "paxos.refuse_superusers", "on");
 	add_setting(&command, PEERS_SETTING, container.peers_text);
 	add_setting(&command, "port", format("%d", container.self->port));
 	if (equal(users_setting("listen_addresses"), "localhost"))
