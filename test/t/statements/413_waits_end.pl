@@ -48,7 +48,7 @@ like(interrupted_late('SELECT pg_advisory_lock(1)', $cancel), qr/57014/, 'pg_adv
 like(interrupted_late("SELECT paxos_lock('named', '10min')", $cancel), qr/57014/, 'paxos_lock()');
 $n1->poll_sql('SELECT count(*) = 0 FROM paxos.locks WHERE NOT held');
 like(interrupted_late("SELECT paxos_lock('free'), pg_sleep(600)", $cancel),
-	qr/57014/, 'a statement that goes on after its command');
+	qr/40003: the statement was canceled/, 'a statement that goes on after its command');
 is($s->query('SELECT 1 FROM pg_sleep(1.2)'), 1, 'the next statement is not canceled');
 
 $s->query("SET statement_timeout = '3s'");
