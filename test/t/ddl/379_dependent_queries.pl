@@ -15,26 +15,8 @@ CREATE TABLE member (name text PRIMARY KEY) USING paxos;
 CREATE FUNCTION members() RETURNS SETOF member LANGUAGE sql AS 'TABLE public.member';
 SQL
 $c->await_equal;
-$n1->sql(<<'SQL');
-CREATE FUNCTION pause() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN LOCK public.gate IN ACCESS SHARE MODE; END';
-CREATE TABLE gate ();
-CREATE EVENT TRIGGER pause ON ddl_command_end WHEN TAG IN ('ALTER TABLE') EXECUTE FUNCTION pause();
-ALTER EVENT TRIGGER pause ENABLE ALWAYS;
-SQL
-my ($gate, $s) = ($n1->session, $n1->session);
-$gate->query('BEGIN; LOCK gate');
-$s->ask('SET paxos.row_locks = local; SET paxos.read_consistency = local; ALTER TABLE member ADD salary int');
-$n1->poll_sql(q{SELECT count(*) FROM pg_locks WHERE relation = 'gate'::regclass AND NOT granted}, 1);
-$n1->held_back(sub {
-	$n2->sql(q{SET paxos.ddl = 'all'; SET paxos.row_locks = local; SET paxos.read_consistency = local;
-		CREATE VIEW numbered AS SELECT n FROM members() WITH ORDINALITY m (name, n)});
-	my $slot = $n2->sql('SELECT applied FROM paxos.status');
-	$gate->query('COMMIT');
-	$n2->await_commands($slot);
-});
-like($s->answer, qr/0A000: .* would invalidate .*numbered/, 'the new view is checked');
-$_->close for $gate, $s;
-$n1->sql('DROP FUNCTION pause CASCADE; DROP TABLE gate');
+my $view = q{SET paxos.ddl = 'all'; CREATE VIEW numbered AS SELECT n FROM members() WITH ORDINALITY m (name, n)};
+like($c->overtake($n2, $view, $n1, 'ALTER TABLE member ADD salary int')->{err}, qr/0A000: .* would invalidate .*numbered/, 'the new view is checked');
 
 # ---- the view has a generated alias on one node only ----
 

@@ -18,9 +18,9 @@ SQL
 $c->await_equal;
 
 my $s = $n1->session;
-$s->query("BEGIN; UPDATE parent SET u = $y");
+$s->query("SET paxos.row_locks = local; BEGIN; UPDATE parent SET u = $y");
 $n1->held_back(sub {
-	$n2->sql("INSERT INTO child VALUES ($x)");
+	$n2->sql("SET paxos.row_locks = local; INSERT INTO child VALUES ($x)");
 	my $slot = $n2->sql('SELECT applied FROM paxos.status');
 	$s->ask('COMMIT');
 	$n2->await_commands($slot);
