@@ -317,7 +317,7 @@ paxos_api_open(Oid relid, Relation *rel)
 bool
 paxos_api_needs_origin(Relation rel)
 {
-	return rel->rd_rel->relkind != RELKIND_RELATION || paxos_fast_path_loses_values(rel) ||
+	return rel->rd_rel->relkind != RELKIND_RELATION || paxos_fast_path_loses_values(rel, false) ||
 		   (paxos_database_replicated() && paxos_needs_origin(rel)) ||
 		   (paxos_only_by_writeset(rel) && paxos_referred_columns(rel) == NULL);
 }

@@ -56,6 +56,7 @@
 #include "tables/restriction.h"
 #include "tables/setting_use.h"
 #include "tables/table.h"
+#include "values/exact_text.h"
 #include "values/expression_rules.h"
 #include "values/expression_write.h"
 #include "values/position.h"
@@ -414,6 +415,34 @@ verb_of(Query *query)
 	}
 }
 
+/* A keyed operation stores and returns what the type's own text gives. */
+static bool
+uses_lossy_value(Node *node, void *context)
+{
+	Node *value =
+		node != NULL && IsA(node, TargetEntry) ? (Node *) ((TargetEntry *) node)->expr : node;
+
+	if (value == NULL || (IsA(value, Const) && ((Const *) value)->constisnull))
+		return false;
+	if ((value != node || IsA(node, Var)) && paxos_needs_exact_text(exprType(value)))
+		return true;
+	return expression_tree_walker(node, uses_lossy_value, context);
+}
+
+static bool
+loses_values(const Query *query, Relation rel)
+{
+	const OnConflictExpr *conflict = query->onConflict;
+
+	return paxos_fast_path_loses_values(rel, true) ||
+		   (paxos_fast_path_loses_values(rel, false) &&
+			uses_lossy_value(
+				(Node *) list_make5(query->targetList, query->returningList, query->jointree->quals,
+									conflict != NULL ? conflict->onConflictSet : NIL,
+									conflict != NULL ? conflict->onConflictWhere : NULL),
+				NULL));
+}
+
 /* 'query' is ours: what PostgreSQL's planner got was another copy. */
 static bool
 recognise(PaxosKeyedForm *form, Query *query, PlannedStmt *plan, Relation rel)
@@ -422,7 +451,7 @@ recognise(PaxosKeyedForm *form, Query *query, PlannedStmt *plan, Relation rel)
 	Relation pk;
 	bool good;
 
-	if (paxos_needs_origin(rel) || paxos_fast_path_loses_values(rel))
+	if (paxos_needs_origin(rel) || loses_values(query, rel))
 		return false;
 	if (paxos_only_by_writeset(rel))
 	{

@@ -76,11 +76,13 @@ paxos_needs_origin(Relation rel)
 }
 
 bool
-paxos_fast_path_loses_values(Relation rel)
+paxos_fast_path_loses_values(Relation rel, bool only_generated)
 {
 	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
 	{
-		if (paxos_needs_exact_text(TupleDescAttr(RelationGetDescr(rel), i)->atttypid))
+		const FormData_pg_attribute *att = TupleDescAttr(RelationGetDescr(rel), i);
+
+		if ((!only_generated || att->attgenerated) && paxos_needs_exact_text(att->atttypid))
 			return true;
 	}
 	return PaxosHasVirtualColumns(RelationGetDescr(rel));

@@ -27,7 +27,7 @@ extern bool paxos_only_by_writeset(Relation rel);
 extern bool paxos_needs_origin(Relation rel);
 
 /* Has it a column whose values a keyed operation would not store or return as they are?  The same holds for this. */
-extern bool paxos_fast_path_loses_values(Relation rel);
+extern bool paxos_fast_path_loses_values(Relation rel, bool only_generated);
 
 /*
  * Is it nothing but foreign keys of other tables that refer to this one?  Then a keyed operation may

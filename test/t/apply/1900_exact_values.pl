@@ -23,6 +23,11 @@ $n2->sql('UPDATE plain SET id = 3 WHERE id = 2');
 is($n1->sql("WITH v(x) AS (INSERT INTO plain VALUES (4, $XML, $QUERY) RETURNING x) SELECT x::text = $TEXT FROM v"), 't', 'RETURNING');
 $kept{$_} = $BOTH for qw(plain copied);
 
+$n1->sql($_) for 'CREATE TABLE job (id int PRIMARY KEY, at bigint DEFAULT paxos_position(), x xml, q tsquery, n int DEFAULT 0)', 'INSERT INTO job (id) VALUES (1)',
+  "UPDATE job SET x = $XML, q = $QUERY WHERE id = 1", 'UPDATE job SET at = paxos_position(), n = n + 1 WHERE id = 1 RETURNING n';
+is($n1->sql("UPDATE job SET n = 2 WHERE id = 1 RETURNING $BOTH"), 't', 'a statement that reads them leaves the fast path');
+$kept{job} = $BOTH;
+
 $n1->sql($_) for 'CREATE TABLE nested (id int PRIMARY KEY, p pair[], s spans)',
   "INSERT INTO nested VALUES (1, ARRAY[NULL, ROW(NULL, array_fill($XML, '{1,2}', '{5,7}'), $QUERY)::pair], spans(span($QUERY, NULL)))";
 $kept{nested} = "p[1] IS NULL AND (p[2]).n IS NULL AND (p[2]).x[5][8]::text = $TEXT AND (p[2]).q = $QUERY AND lower(s) = $QUERY";
