@@ -19,6 +19,7 @@
 #include "commands/trigger.h"
 #include "miscadmin.h"
 #include "parser/parsetree.h"
+#include "rewrite/rewriteDefine.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
@@ -121,19 +122,23 @@ static void
 refuse_skipped_actions(Oid relid, CmdType command)
 {
 	Relation rel = table_open(relid, AccessShareLock);
+	bool skips = false;
 
 	for (int i = 0; rel->trigdesc != NULL && i < rel->trigdesc->numtriggers; i++)
+		skips |= is_skipped_action(&rel->trigdesc->triggers[i], command);
+	for (int i = 0; rel->rd_rules != NULL && i < rel->rd_rules->numLocks; i++)
+		skips |= rel->rd_rules->rules[i]->event == command &&
+				 rel->rd_rules->rules[i]->enabled == RULE_FIRES_ON_ORIGIN;
+	if (skips)
 	{
-		if (is_skipped_action(&rel->trigdesc->triggers[i], command))
-			ereport(
-				ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg(
-					 "the script of an extension cannot change \"%s\" while an event trigger is enabled",
-					 RelationGetRelationName(rel)),
-				 errdetail("Its triggers and foreign keys would not act."),
-				 errhint(
-					 "Disable the event triggers for this statement, with ALTER EVENT TRIGGER.")));
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg(
+				 "the script of an extension cannot change \"%s\" while an event trigger is enabled",
+				 RelationGetRelationName(rel)),
+			 errdetail("Its triggers, rules and foreign keys would not act."),
+			 errhint("Disable the event triggers for this statement, with ALTER EVENT TRIGGER.")));
 	}
 	table_close(rel, AccessShareLock);
 }
