@@ -56,6 +56,7 @@
 #include "replicated/closed.h"
 #include "replicated/server.h"
 #include "replicated/turn.h"
+#include "roles/login.h"
 #include "roles/order.h"
 #include "roles/other_database.h"
 #include "row_locks/queue.h"
@@ -84,6 +85,7 @@ check_transaction(bool prepares)
 	/* In this order, or the transaction that closes a database would be refused itself. */
 	paxos_admission_before_commit();
 	paxos_mark_before_commit(prepares);
+	paxos_login_before_commit();
 
 	paxos_large_object_before_commit();
 	paxos_other_database_before_commit(prepares);

@@ -22,6 +22,7 @@
 #include "catalog/pg_authid.h"
 #include "libpq/crypt.h"
 #include "miscadmin.h"
+#include "replication/walsender.h"
 #include "storage/ipc.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
@@ -41,6 +42,7 @@
 #include "roles/login.h"
 #include "roles/order.h"
 #include "session/missed_ddl.h"
+#include "session/wait.h"
 
 static char *verifier = NULL; /* against which the client's password was checked */
 
@@ -144,6 +146,20 @@ paxos_login_confirm(void)
 	if (unlikely(doubts_own_log || doubts_other_logs) && !is_confirming && IsTransactionState() &&
 		!IsInParallelMode() && !proc_exit_inprogress)
 		PAXOS_WITH_FLAG(is_confirming, true, confirm(true));
+}
+
+/* Streaming passes no hook at which the checks could be repeated, so such a login waits. */
+void
+paxos_login_before_commit(void)
+{
+	if (likely(!am_db_walsender) || logged_in)
+		return;
+	logged_in = true;
+	if (paxos_shared == NULL || paxos_shared->database_oid != MyDatabaseId ||
+		paxos_shared->membership != PAXOS_MEMBER || !paxos_database_replicated())
+		return;
+	(void) paxos_wait_up_to_date();
+	check_again(MyProcPort);
 }
 
 void

@@ -19,7 +19,9 @@ $ENV{PGPASSWORD} = 'former';
 my $PLAN = 'CREATE TABLE plan (what text PRIMARY KEY); GRANT ALL ON plan TO PUBLIC';
 $leader->sql('CREATE DATABASE d');
 $leader->sql("CREATE ROLE $_ LOGIN PASSWORD 'former'") for qw(locked revoked rotated web);
-$leader->sql("$PLAN; GRANT ALL ON paxos.kv TO PUBLIC; REVOKE CONNECT ON DATABASE postgres FROM PUBLIC; GRANT CONNECT ON DATABASE postgres TO locked, revoked, rotated, web, node");
+$leader->sql('ALTER ROLE locked REPLICATION');
+$_->sql('SET paxos.ddl = tables; GRANT CONNECT ON DATABASE postgres TO node') for $c->nodes;
+$leader->sql("$PLAN; GRANT ALL ON paxos.kv TO PUBLIC; REVOKE CONNECT ON DATABASE postgres FROM PUBLIC; GRANT CONNECT ON DATABASE postgres TO locked, revoked, rotated, web");
 await_databases('d', $c->nodes);
 $leader->sql($PLAN, database => 'd');
 $c->await_equal;
@@ -37,6 +39,8 @@ $session{$_} = $late->session(user => 'locked') for qw(reads writes calls local)
 $session{other} = $late->session(user => 'locked', database => 'template1');
 $further = $late->start_sql('TABLE plan', user => 'locked', database => 'd');
 $late->poll_sql(q{SELECT count(*) FROM pg_stat_activity WHERE usename = 'locked' AND datname = 'd' AND state = 'active'}, 1);
+my $stream = $late->start_sql('TABLE plan', user => 'locked', database => 'postgres replication=database');
+$late->poll_sql(q{SELECT count(*) FROM pg_locks WHERE locktype = 'object' AND classid = 'pg_database'::regclass AND mode = 'RowExclusiveLock'}, 1);
 is($session{web}->query('SET paxos.read_consistency = local; SELECT count(*) FROM plan; RESET paxos.read_consistency'), 0, 'a node that lags serves local reads');
 $session{local}->query('SET paxos.read_consistency = local');
 $session{reads}->ask('TABLE plan');
@@ -51,6 +55,7 @@ like($session{local}->query('TABLE plan'), $LOCKED, 'also with local reads');
 like($session{revoked}->query('TABLE plan'), qr/FATAL:  42501: permission denied for database/, 'REVOKE CONNECT');
 like($session{rotated}->query('TABLE plan'), qr/FATAL:  57P03: the password of user "rotated" has changed/, 'a former password');
 like($late->finish_sql($further)->{err}, $LOCKED, 'a further database waits for the root');
+like($late->finish_sql($stream)->{err}, qr/role "locked" is not permitted to log in/, 'a replication connection waits for its node');
 like($session{other}->query('SELECT 1'), $LOCKED, 'in a local database');
 is($early{$_}->query('TABLE plan'), 'secret', "as in PostgreSQL, an earlier session of $_ stays") for sort keys %early;
 
