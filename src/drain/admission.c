@@ -289,7 +289,8 @@ may_be_upgrading(void)
 {
 	return !paxos_extension_here() && superuser_arg(GetAuthenticatedUserId()) &&
 		   (is_dump || strcmp(paxos_client_application(), "pg_restore") == 0 ||
-			MyProcPort->raddr.addr.ss_family == AF_UNIX);
+			(MyProcPort->raddr.addr.ss_family == AF_UNIX &&
+			 strcmp(paxos_client_application(), "psql") == 0));
 }
 
 PaxosWithheld

@@ -661,19 +661,20 @@ concerns_server(Node *stmt)
 		   !XactReadOnly && !paxos_applying && !paxos_trying && !paxos_is_meant_for_this_node();
 }
 
-/* A new node becomes a member before its snapshot is loaded. */
+/* A new node becomes a member before its snapshot is loaded.  A server that has left is opened by a setting of the database. */
 static bool
-lacks_roles(int cluster)
+lacks_roles(int cluster, const Node *stmt)
 {
 	PaxosMembership membership = membership_in(cluster);
+	bool has_left = membership == PAXOS_NO_EXTENSION || membership == PAXOS_NO_CLUSTER;
 
 	return pg_atomic_read_u64(paxos_mark_of(cluster)) == PAXOS_MARK_CLOSED &&
-		   (membership == PAXOS_JOINING || membership == PAXOS_REMOVED ||
-			(membership == PAXOS_MEMBER && !paxos_witness));
+		   ((has_left && !IsA(stmt, AlterDatabaseSetStmt)) || membership == PAXOS_JOINING ||
+			membership == PAXOS_REMOVED || (membership == PAXOS_MEMBER && !paxos_witness));
 }
 
 /* Without the data, a database does not yet count as replicated.  But its snapshot would undo the statement.  And a
- * removed node would keep it from the cluster. */
+ * former member would keep it from the cluster. */
 static void
 refuse_outside_cluster(Node *stmt)
 {
@@ -684,16 +685,15 @@ refuse_outside_cluster(Node *stmt)
 		const char *name = paxos_cluster_database(cluster);
 		Oid database;
 
-		if (!lacks_roles(cluster))
+		if (!lacks_roles(cluster, stmt))
 			continue;
 		database = get_database_oid(name, true);
 		if (database != MyDatabaseId && is_delegated(stmt, database))
 			ereport(
 				ERROR,
 				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
-				 errmsg(
-					 "cannot execute %s while this server is joining a cluster, or has been removed from it",
-					 CreateCommandName(stmt)),
+				 errmsg("cannot execute %s while this server is joining a cluster, or has left it",
+						CreateCommandName(stmt)),
 				 errdetail("It would not reach the nodes of database \"%s\".", name),
 				 errhint("Connect to another node.  " HINT_LOCAL), errhidestmt(true),
 				 errhidecontext(true)));

@@ -71,6 +71,16 @@ sql_on(const Member *member, const char *fmt, ...)
 	return (ShellCommand){member, psql_command(port, PQdb(session_of(member)), statement)};
 }
 
+/* A meta-command cannot share its -c with a statement. */
+static ShellCommand
+set_password_on(const Member *member, const char *role)
+{
+	ShellCommand set = sql_on(member, "SET paxos.ddl = tables");
+
+	return (ShellCommand){member, format("%s -c %s", set.text,
+										 quote_shell(format("\\password %s", quote_name(role))))};
+}
+
 /* This server's directory is no guess for another one's, because both may be on one machine. */
 static const char *
 data_directory_word(const Member *member)
@@ -268,7 +278,7 @@ suggest_for_connection(const Member *from, const Member *to, const char *error)
 	}
 	else if (mentions(error, "password") && role != NULL)
 		suggest(FIX, "to set the password that is in the other members' password files",
-				sql_on(to, "\\password %s", quote_name(role)));
+				set_password_on(to, role));
 	else if (mentions(error, "not permitted to log in") && role != NULL)
 		suggest(FIX, NULL,
 				sql_on(to, "SET paxos.ddl = tables; ALTER ROLE %s LOGIN", quote_name(role)));

@@ -58,7 +58,7 @@ $manual->run('paxos_trust_node');
 is_member($db3, 'moved files are trusted');
 
 # ---- stuck ----
-$db3->sql('CREATE TABLE chair (id int) USING heap');
+$db3->sql('SET paxos.ddl = tables; CREATE TABLE chair (id int) USING heap');
 $db3->stop;
 $db1->sql('CREATE TABLE chair (id int PRIMARY KEY)');
 $db3->start;

@@ -170,7 +170,7 @@ for my $worker ('learner', 'proposer')
 	$c->await_equal;
 	my $pid = $n3->worker_pid($worker);
 	PaxosCluster::stand_still($pid);
-	my $put = $n3->start_sql("SET paxos.row_locks = local; SELECT applied FROM paxos_kv_put('while_$worker', '1')", name => 'waits');
+	my $put = $n3->start_sql("SET paxos.row_locks = local; SET paxos.read_consistency = local; SELECT applied FROM paxos_kv_put('while_$worker', '1')", name => 'waits');
 	$n2->poll_sql("SELECT count(*) = 1 FROM paxos.kv WHERE key = 'while_learner'");
 	my $asked = $n3->sql("SELECT read_indexes FROM paxos.stats");
 	my $read = $n3->start_sql("SELECT count(*) FROM account", name => 'waits');

@@ -89,7 +89,7 @@ await_closed($n3);
 is_closed($n3, 'if the database becomes replicated during the join');
 remove($n3);
 $n1->finish_sql($call)->{ok} or die "the database is not replicated\n";
-$n3->fails('CREATE ROLE stray', '57P03', qr/has been removed/, 'a removed node changes no role from another database', database => 'template1');
+$n3->fails('CREATE ROLE stray', '57P03', qr/has left it/, 'a removed node changes no role from another database', database => 'template1');
 $n3->sql('SELECT paxos_leave_cluster()');
 is_closed($n3, 'after a join that was given up');
 
@@ -172,10 +172,15 @@ $n3->start;
 is_closed($n3, 'after a crash');
 $n3->sql('DROP EXTENSION paxos_ext; SET paxos.closed = off; ALTER DATABASE postgres OWNER TO web');
 $n3->sql('ALTER DATABASE postgres RESET ALL', user => 'web', database => 'template1');
+$n3->conf("unix_socket_directories = '" . $n3->datadir . "'");
 $n3->restart;
 is_closed($n3, 'without the extension, whatever its owner resets');
 
 $n3->fails('CREATE TABLE orders (id int)', '57P03', $WITHHELD, '... also to a superuser');
+my %on_socket = (database => 'postgres host=' . $n3->datadir);
+$n3->fails('TABLE own', '57P03', $WITHHELD, '... and to its application on a socket', %on_socket, name => 'shop');
+is($n3->sql('TABLE own', %on_socket, name => 'psql'), 1, "... but not to the psql of Debian's upgrade");
+$n3->fails('ALTER ROLE web NOLOGIN', '57P03', qr/has left it/, '... who changes no role from another database', database => 'template1');
 is(dump_of($n3, $_), 'dumped', "... but pg_dump works for a major upgrade, as $_") for qw(pg_dump backup);
 $n3->conf("paxos.database = 'other'");
 $n3->restart;
