@@ -64,7 +64,7 @@ $n1->sql($_)
 $n1->sql('CREATE SCHEMA aside', %guest);
 create_local_extension([ $c->alive ], $_, %guest) for q{pg_trgm VERSION '1.3'}, 'pgcrypto SCHEMA aside';
 $n1->fails($_, '0A000', qr/extension \w+ would invalidate/, $_, %guest)
-  for map { ($_, "$LOCAL; $_") } "CREATE EXTENSION $INTARRAY", 'ALTER EXTENSION pg_trgm UPDATE';
+  for "$LOCAL; CREATE EXTENSION $INTARRAY", map { ($_, "$LOCAL; $_") } 'ALTER EXTENSION pg_trgm UPDATE';
 $n1->fails('ALTER EXTENSION pgcrypto SET SCHEMA public', '0A000', qr/extension pgcrypto would invalidate/, 'SET SCHEMA by a superuser');
 
 $_->sql("$LOCAL; CREATE SCHEMA ext") for $n1, $n2;

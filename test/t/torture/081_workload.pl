@@ -110,7 +110,7 @@ $other->sql("ROLLBACK PREPARED 'left'");
 
 # A node that does not come after; a session waits on it for ever.
 my $waits = $other->session;
-$waits->query("SET paxos.statement_timeout = 0");
+$waits->query("SET paxos.statement_timeout = 0; SET paxos.row_locks = local; SET paxos.read_consistency = local");
 $_->sigstop for grep { $_ != $other } $c->nodes;
 $waits->ask("SELECT applied FROM paxos_kv_put('waits', '1')");
 PaxosCluster::poll('it waits', sub { $other->sql('SELECT queue_cells FROM paxos.stats') == 1 });
