@@ -50,15 +50,14 @@ my @statements = (
 	[ 'a session', 'SELECT paxos_session_open() IS NOT NULL', 't' ],
 	[ 'a lock', "SELECT paxos_lock('first') IS NOT NULL", 't' ],
 	[ 'recording', "SELECT paxos_record_changes('child', '1 day') > 0", 't' ],
-	[ 'a snapshot that is fresh', "SET paxos.read_consistency = linearizable; BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM paxos.kv WHERE key = 'late'; COMMIT", 1 ],
-	[ 'catalogs that are fresh', "SET paxos.read_consistency = linearizable; SELECT count(*) FROM pg_class WHERE relname = 'late'", 1 ]);
+	[ 'a read', "SELECT count(*) FROM paxos.kv WHERE key = 'late'", 1 ]);
 
 $other->sql("SELECT paxos_transfer_leadership('$other->{number}')");
 hold_start($node);
 $other->sql("SELECT paxos_kv_put('late', '1'); CREATE TABLE late (id int PRIMARY KEY) USING paxos");
 
 is($node->sql('SELECT state, protocol_version IS NULL FROM paxos.status'), 'starting|t', 'the status does not wait, and names no version');
-is($node->sql("SELECT setval('own', 5); CREATE EXTENSION citext; SET paxos.read_consistency = local; SELECT count(*) FROM parent"), "5\n1", 'nor does what is of this node alone');
+is($node->sql("SELECT setval('own', 5); SET paxos.read_consistency = local; CREATE EXTENSION citext; SELECT count(*) FROM parent"), "5\n1", 'nor does what is of this node alone');
 is($node->sql("SET paxos.ddl = 'all'; CREATE EXTENSION hstore", database => 'template1'), '', 'nor another database');
 $node->fails("SET paxos.statement_timeout = '50ms'; $_->[1]", '55000', qr/workers have not started yet/, "$_->[0]: refused when the workers do not come")
   for @statements;

@@ -114,7 +114,7 @@ $c->await_equal;
 # ---- catalog rows ----
 
 my $holder = $n2->session;
-$holder->query($_) for 'SET ROLE app', 'BEGIN', 'GRANT USAGE ON TYPE direct TO PUBLIC';
+$holder->query($_) for 'SET ROLE app', 'SET paxos.ddl = tables', 'BEGIN', 'GRANT USAGE ON TYPE direct TO PUBLIC';
 $n1->sql('DROP TABLE direct', %app);
 is($n2->sql_after_barrier("SELECT to_regclass('direct')"), '', 'a local GRANT does not hold up DDL');
 like($holder->query('COMMIT'), qr/40001/, 'its transaction is aborted');

@@ -22,7 +22,7 @@ $c->await_equal;
 
 my $id = 0;
 
-# Sends $sql and reads nothing.  Once that has blocked the session, node 2 runs $elsewhere, and node 1 must commit.
+# Sends $sql and reads nothing.  Once that has blocked the session, node 2 runs $elsewhere with local locks, and node 1 must commit.
 sub gets_past
 {
 	my ($name, $sql, $elsewhere) = @_;
@@ -33,7 +33,7 @@ sub gets_past
 
 	# The first waits end when the kernel enlarges the buffers.
 	PaxosCluster::poll('the session stalls', sub { $n1->sql("$stalled; SELECT pg_sleep(0.5); $stalled") !~ /f/ });
-	$n2->sql($elsewhere) if defined $elsewhere;
+	$n2->sql("SET paxos.row_locks = local; $elsewhere") if defined $elsewhere;
 	$id++;
 	my $r = $n1->try("SET lock_timeout = '20s'; BEGIN; INSERT INTO t VALUES ($id); COMMIT");
 	is($r->{err}, '', $name);

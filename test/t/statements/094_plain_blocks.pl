@@ -125,7 +125,7 @@ is($n->sql("SELECT count(*) FROM acc WHERE id IN (10, 11)"), 0, 'and never done'
 # sent: unknown, by cancel, by timeout and by termination
 for (
 	['INT', '', 'cancelled'], ['', "SET statement_timeout = '3s'; ", 'out of time'],
-	['', "SET paxos.statement_timeout = '3s'; ", 'out of time for a command'], ['TERM', '', 'terminated'])
+	['', "SET paxos.row_locks = local; SET paxos.statement_timeout = '3s'; ", 'out of time for a command'], ['TERM', '', 'terminated'])
 {
 	my ($signal, $before, $name) = @$_;
 	my $id = 20 + length $name;
@@ -139,15 +139,15 @@ for (
 	kill 'CONT', $learner;
 	$n->poll_sql("SELECT count(*) = 2 FROM acc WHERE id IN ($id, 100 + $id)");
 	pass("$name: and all of it was done");
-	$s->query("RESET statement_timeout; RESET paxos.statement_timeout") if $before;
+	$s->query("RESET statement_timeout; RESET paxos.statement_timeout; RESET paxos.row_locks") if $before;
 }
 
 # A statement that goes on after its call is a transaction.
 $s = $n->session;
 for (
-	["SELECT applied, pg_sleep(100) FROM paxos_upsert('acc', '{\"id\": 30, \"v\": 3}')", 'SELECT'],
-	["DO \$\$BEGIN PERFORM paxos_upsert('acc', '{\"id\": 31, \"v\": 3}'); PERFORM pg_sleep(100); END\$\$", 'DO'],
-	["EXPLAIN ANALYZE SELECT applied, pg_sleep(100) FROM paxos_upsert('acc', '{\"id\": 32, \"v\": 3}')", 'EXPLAIN'])
+	["SELECT applied, pg_sleep(100) FROM paxos_upsert('acc', '{\"id\": 60, \"v\": 3}')", 'SELECT'],
+	["DO \$\$BEGIN PERFORM paxos_upsert('acc', '{\"id\": 61, \"v\": 3}'); PERFORM pg_sleep(100); END\$\$", 'DO'],
+	["EXPLAIN ANALYZE SELECT applied, pg_sleep(100) FROM paxos_upsert('acc', '{\"id\": 62, \"v\": 3}')", 'EXPLAIN'])
 {
 	my ($sql, $name) = @$_;
 	$s->ask($sql);
@@ -155,7 +155,7 @@ for (
 	kill 'INT', $s->{pid};
 	like($s->answer, qr/ERROR:  57014/, "$name, canceled after its call");
 }
-is($n->sql("SELECT count(*) FROM acc WHERE id IN (30, 31, 32)"), 0, 'they have had no effect');
+is($n->sql("SELECT count(*) FROM acc WHERE id IN (60, 61, 62)"), 0, 'they have had no effect');
 $s->ask("SELECT pg_sleep(100)");
 $n->poll_sql("SELECT wait_event = 'PgSleep' FROM pg_stat_activity WHERE pid = $s->{pid}");
 kill 'INT', $s->{pid};

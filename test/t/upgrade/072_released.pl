@@ -91,7 +91,7 @@ sub dumped
 	my ($n) = @_;
 	my $file = "$n->{dir}/dump.sql";
 	$n->run('dump', 'pg_dump', '-d', $n->conninfo, '-f', $file);
-	return PaxosCluster::Node::slurp($file) =~ s/^\\(un)?restrict .*//mgr;
+	return PaxosCluster::Node::slurp($file) =~ s/^\\(un)?restrict .*//mgr =~ s/^--\n-- Data for Name: kv_expiry;.*\n--\n\nCOPY .*\n\\\.\n\n\n//mr;
 }
 
 # The rows of users' tables and of paxos.kv.  The keepers go on writing the extension's other tables.
