@@ -202,6 +202,7 @@ do_task(const Request *request)
 	if (!paxos_database_replicates_all_kinds())
 		return PAXOS_DELEGATED_OF_1_2;
 	paxos_roles_delegated = true;
+	paxos_roles_tried = request->task == PAXOS_DELEGATE_TRY;
 	for (int i = 0; i < request->n_statements; i++)
 		execute_next(&texts,
 					 request->n_statements == 1 ? PROCESS_UTILITY_TOPLEVEL : PROCESS_UTILITY_QUERY);

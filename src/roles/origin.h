@@ -10,6 +10,9 @@
 /* Statements come from another database.  That can have roles of its own, so none makes an existing role replicated. */
 extern bool paxos_roles_delegated;
 
+/* It only finds out whether the statements concern this cluster, and will roll them back. */
+extern bool paxos_roles_tried;
+
 /* Is it about roles, or about the settings, owner or privileges of that database?  InvalidOid stands for any database. */
 extern bool paxos_is_role_statement(Node *parse, Oid database);
 

@@ -69,7 +69,7 @@ $n[0]->stop;
 $c->await_followers;
 is(qx{$connect}, "$n[1]->{port}\n", 'the second answers if the first is down');
 $n[2]->stop;
-like(qx{$connect}, qr/port $n[1]->{port} failed: session is read-only/, 'a node without a majority is skipped');
+ok(PaxosCluster::poll('the end of its read lease', sub { qx{$connect} =~ /port $n[1]->{port} failed: session is read-only/ }), 'a node without a majority is skipped');
 $_->start for @n[ 0, 2 ];
 $c->await_followers;
 

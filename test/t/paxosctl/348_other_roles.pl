@@ -85,7 +85,7 @@ PaxosCluster::poll('doctor sees the setting', sub {
 });
 my $fix = $problem->{commands}[0]{command};
 like($fix, qr/pg_reload_conf/, 'doctor prints a command that calls a function');
-is(run_printed($n2, $fix), '', "... but not the owner's");
+like(run_printed($n2, $fix), qr/\ANOTICE: +ALTER SYSTEM .*\nHINT: .*\z/, "... but not the owner's");
 
 # ---- another database under the same name ----
 
