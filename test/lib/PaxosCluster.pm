@@ -1392,7 +1392,7 @@ sub hold_conversion
 {
 	my ($self, $sequence, $begin) = @_;
 	my $waits = sub { $self->poll_sql("SELECT count(*) FROM pg_locks WHERE NOT granted AND relation = '$sequence'::regclass AND mode = '$_[0]'", 1) };
-	$self->sql('CREATE TABLE IF NOT EXISTS conversion_gate () USING heap');
+	$self->sql('SET paxos.ddl = tables; CREATE TABLE IF NOT EXISTS conversion_gate () USING heap');
 	my $blocker = $self->session;
 	$blocker->query("BEGIN; LOCK conversion_gate; SAVEPOINT queue; ALTER SEQUENCE $sequence CACHE 1");
 	$begin->();

@@ -61,5 +61,6 @@ for ([ owned => 'AUTHORIZATION victim', 'belongs to role "victim"' ], [ shut => 
 	is(copies($n3, $schema), 1, 'until the schema has the right owner');
 }
 
+$_->sql('ALTER SCHEMA closed OWNER TO app') for $n2, $n3;
 PaxosSchema::same_after_snapshot($c);
 done_testing;
