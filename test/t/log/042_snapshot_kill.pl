@@ -19,6 +19,9 @@ $leader->sql('CREATE TABLE big (id int PRIMARY KEY, v text) USING paxos');
 $c->await_equal;
 $away->stop;
 
+# Otherwise a session would wait for up to three election timeouts, and miss the load.
+$away->conf("paxos.report_read_only = off\npaxos.read_consistency = local");
+
 # Rows of 100 kB that do not compress, from several sessions.
 my $each = int($mb * 10 / 4);
 my @fill = map { $leader->start_sql(PaxosCluster::Node::big_rows($_ * $each + 1 .. ($_ + 1) * $each)) } 0 .. 3;
