@@ -1,5 +1,5 @@
 # What docs/clients.md says of several hosts in a connection string, and of what belongs to one node alone:
-# a NOTIFY without a change, the number of a row's version.  And of locks, which do not.
+# the number of a row's version.  And of locks and notifications, which do not.
 use strict;
 use warnings;
 use PaxosCluster;
@@ -23,8 +23,10 @@ like($s[ ($holder + 1) % 3 ]->query("SELECT paxos_lock('nightly')"), qr/^\d+$/, 
 $_->query('LISTEN news') for @s;
 $n[0]->sql("NOTIFY news, 'hello'");
 like($s[0]->query('SELECT 1'), qr/payload "hello"/, 'a NOTIFY of its own is heard on its node');
-$c->await_equal;
-unlike($_->query('SELECT 1'), qr/hello/, '... and on no other') for @s[ 1, 2 ];
+for my $listener (@s[ 1, 2 ])
+{
+	ok(PaxosCluster::poll('the notification', sub { $listener->query('SELECT 1') =~ /payload "hello"/ }), '... and on the others');
+}
 
 # ---- ctid ---------------------------------------------------------------------------------------------------------------
 $n[0]->sql('CREATE TABLE held (name text PRIMARY KEY, holder text) USING paxos');
