@@ -248,12 +248,6 @@ MemoryContextAllocZeroAligned(MemoryContext context, Size size)
 	return palloc0(size);
 }
 
-int
-errmsg(const char *fmt, ...)
-{
-	return 0;
-}
-
 List *
 lappend(List *list, void *datum)
 {
