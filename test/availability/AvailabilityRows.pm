@@ -188,7 +188,7 @@ sub lose_password
 sub reject_logins
 {
 	my ($run) = @_;
-	$run->victim->sql("ALTER ROLE node PASSWORD 'unknown'");
+	$run->victim->sql("SET paxos.ddl = tables; ALTER ROLE node PASSWORD 'unknown'");
 	return disconnect_nodes($run);
 }
 
@@ -196,7 +196,7 @@ sub change_password
 {
 	my ($run) = @_;
 	my $victim = $run->victim;
-	$victim->sql("ALTER ROLE node PASSWORD 'new'");
+	$victim->sql("SET paxos.ddl = tables; ALTER ROLE node PASSWORD 'new'");
 	Availability::write_passwords($_, '*' => 'secret', $victim->{relay_port} // $victim->{port} => 'new') for $run->members;
 	return disconnect_nodes($run);
 }
@@ -204,7 +204,7 @@ sub change_password
 sub restore_passwords
 {
 	my ($run) = @_;
-	$run->victim->sql("ALTER ROLE node PASSWORD 'secret'");
+	$run->victim->sql("SET paxos.ddl = tables; ALTER ROLE node PASSWORD 'secret'");
 	Availability::write_passwords($_, '*' => 'secret') for $run->members;
 	return;
 }
