@@ -6,6 +6,8 @@
 #define PAXOS_HOOKS_UNREPLICATED_H
 
 #include "catalog/objectaddress.h"
+
+#include "base/compat.h"
 #include "nodes/nodes.h"
 
 /*
