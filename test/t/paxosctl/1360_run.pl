@@ -168,7 +168,7 @@ kill 'TERM', $n1->{run}{pid};
 PaxosCluster::poll('the node is not ready', sub { probe($n1) != 0 });
 is(probe($n1, 'liveness'), 0, 'after SIGTERM, a node is not ready, but alive');
 spew("$dir/go", '');
-is(finish_program($client)->{err}, '', '... until its open transaction has committed');
+is(finish_program($client)->{code}, 0, '... until its open transaction has committed');
 is(finish_program($n1->{run})->{code}, 0, '... and then stops');
 
 refused($n1, 'the cluster of this volume has database "app", not "shop"', POSTGRES_DB_FILE => '');
