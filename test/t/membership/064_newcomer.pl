@@ -22,6 +22,9 @@ $_->sql('SELECT paxos_truncate_log(0)') for $c->nodes;
 
 # ---- joining -----------------------------------------------------------------------------
 my $n4 = $c->add_server;
+
+# Otherwise a session would wait for up to three election timeouts, and miss the load.
+$n4->conf("paxos.report_read_only = off\npaxos.read_consistency = local");
 $n4->start;
 $n4->create_extension;
 my $h = $c->start_load(statement => $PaxosCluster::LOAD_INSERT, clients => 1, nodes => [ $n1, $n2, $n3 ]);
