@@ -330,10 +330,10 @@ drop(const Applying *a, const PaxosRoleChange *c)
 static bool
 is_of_bootstrap_superuser(const PaxosRoleChange *c)
 {
-	if (c->role == NULL || strcmp(c->role, PAXOS_BOOTSTRAP_ROLE) != 0)
-		return false;
-	return c->kind == PAXOS_ROLE_ATTRIBUTE ? paxos_bootstrap_can_share(c->name)
-										   : c->kind == PAXOS_ROLE_RESET;
+	if (c->kind == PAXOS_ROLE_ATTRIBUTE)
+		return strcmp(c->role, PAXOS_BOOTSTRAP_ROLE) == 0 && paxos_bootstrap_can_share(c->name);
+	return c->kind == PAXOS_ROLE_RESET && c->role != NULL &&
+		   strcmp(c->role, PAXOS_BOOTSTRAP_ROLE) == 0;
 }
 
 /* The first change of its settings begins with a RESET. */
