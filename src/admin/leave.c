@@ -72,6 +72,7 @@
 #include "replicated/pins.h"
 #include "replicated/server.h"
 #include "replicated/session_preload.h"
+#include "roles/fence.h"
 #include "roles/former.h"
 #include "roles/replicated.h"
 #include "sequences/ordered_catalog.h"
@@ -103,7 +104,8 @@ typedef enum Purpose
 {
 	LEAVE,
 	DETACH, /* tables and objects stay, as local ones */
-	REJOIN  /* the list of replicated roles stays, so that the snapshot can drop and rename them */
+	COPY, /* the database is a copy, which keeps its consensus tables and their slot for a new cluster */
+	REJOIN /* the list of replicated roles stays, so that the snapshot can drop and rename them */
 } Purpose;
 
 static void
@@ -310,22 +312,15 @@ static const PaxosOwnColumn nothing_applied[] = {{"applied", "0"},       {"diges
 												 {"configuration", "0"}, {"window_from", "0"},
 												 {"window_used", "0"},   {0}};
 static const PaxosOwnColumn no_journal[] = {{"salt", "0"}, {"moved", "0"}, {0}};
-static const PaxosOwnColumn nothing_promised[] = {
-	{"promised", "0"}, {"truncated", "0"}, {"longest_lease_us", "0"}, {0}};
+static const PaxosOwnColumn no_origins[] = {
+	{"origins", "{}"}, {"requests", "0"}, {"request_bytes", "0"}, {"configuration", "0"}, {0}};
 
-/* All tables of this node. */
+/* What the log has made. */
 static void
-clear_tables(Purpose purpose)
+clear_replicated(Purpose purpose)
 {
-	int nest_level = paxos_secure_search_path();
-	Oid user;
-	int security;
 	ListCell *lc;
 
-	/* The caller needs only EXECUTE. */
-	GetUserIdAndSecContext(&user, &security);
-	SetUserIdAndSecContext(BOOTSTRAP_SUPERUSERID, security | SECURITY_LOCAL_USERID_CHANGE);
-	SPI_connect();
 	if (purpose == DETACH)
 		paxos_set_closed(false);
 	else
@@ -359,29 +354,63 @@ clear_tables(Purpose purpose)
 	paxos_own_table_clear("session");
 	paxos_own_table_clear("lock");
 	paxos_own_table_clear("subscription");
+	paxos_database_clear();
+	run("DELETE FROM paxos.window", SPI_OK_DELETE);
+	run("TRUNCATE paxos.recorded, paxos.change", SPI_OK_UTILITY);
+	paxos_own_row_update("replicated", nothing_applied);
+}
+
+/* The clients of leases are those of the original.  The keeper deletes the rows that refer to them. */
+static void
+clear_for_copy(void)
+{
+	paxos_becoming_give_up_all();
+	(void) paxos_subscriptions_clear();
+	paxos_own_table_clear(PAXOS_DROPPED_ROLES);
+	paxos_own_table_clear("notification");
+	run("UPDATE paxos.session SET ended = 'killed' WHERE ended = ''", SPI_OK_UPDATE);
+	paxos_own_row_update("replicated", no_origins);
+}
+
+/* All tables of this node. */
+static void
+clear_tables(Purpose purpose)
+{
+	int nest_level = paxos_secure_search_path();
+	Oid user;
+	int security;
+
+	/* The caller needs only EXECUTE. */
+	GetUserIdAndSecContext(&user, &security);
+	SetUserIdAndSecContext(BOOTSTRAP_SUPERUSERID, security | SECURITY_LOCAL_USERID_CHANGE);
+	SPI_connect();
+	if (purpose == COPY)
+		clear_for_copy();
+	else
+		clear_replicated(purpose);
 	paxos_own_table_clear(PAXOS_PROGRESS_TABLE);
 	paxos_own_table_clear(PAXOS_PREPARED_TABLE);
-	paxos_database_clear();
-	if (purpose != REJOIN)
-		paxos_server_clear();
 	if (purpose != REJOIN)
 	{
+		paxos_server_clear();
 		paxos_replicated_roles_clear();
 		paxos_own_table_clear("setting");
 	}
 	run("DELETE FROM paxos.request", SPI_OK_DELETE);
-	run("DELETE FROM paxos.window", SPI_OK_DELETE);
-	run("TRUNCATE paxos.set_part", SPI_OK_UTILITY);
-	run("TRUNCATE paxos.recorded, paxos.change", SPI_OK_UTILITY);
-	paxos_own_row_update("replicated", nothing_applied);
-	run("TRUNCATE paxos.log_entry", SPI_OK_UTILITY);
+	run("TRUNCATE paxos.set_part, paxos.log_entry", SPI_OK_UTILITY);
 	paxos_own_row_update("journal_file", no_journal);
 	run("DELETE FROM paxos.configuration", SPI_OK_DELETE);
 	run("DELETE FROM paxos.member_memory", SPI_OK_DELETE);
 	run("DELETE FROM paxos.verification", SPI_OK_DELETE);
 	paxos_own_table_clear("former_member");
 	paxos_own_row_delete("node");
-	paxos_own_row_update("acceptor", nothing_promised);
+	paxos_own_row_update(
+		"acceptor",
+		(PaxosOwnColumn[]){
+			{"promised", "0"},
+			{"truncated", purpose == COPY ? psprintf(UINT64_FORMAT, paxos_node_applied()) : "0"},
+			{"longest_lease_us", "0"},
+			{0}});
 	SPI_finish();
 	SetUserIdAndSecContext(user, security);
 	AtEOXact_GUC(true, nest_level);
@@ -431,6 +460,12 @@ void
 paxos_leave_here(bool detach)
 {
 	leave(detach ? DETACH : LEAVE);
+}
+
+void
+paxos_leave_as_copy(void)
+{
+	leave(COPY);
 }
 
 static PaxosMembership

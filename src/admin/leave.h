@@ -18,4 +18,7 @@ extern void paxos_detach_here(bool force);
 /* Without any check.  If it does not detach, it drops what is replicated. */
 extern void paxos_leave_here(bool detach);
 
+/* In a copy of a replicated database: forgets the original's cluster, but keeps what its log has made. */
+extern void paxos_leave_as_copy(void);
+
 #endif /* PAXOS_ADMIN_LEAVE_H */

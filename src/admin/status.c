@@ -613,8 +613,10 @@ describe_command(StringInfo out, Oid reader, px_bytes bytes)
 			appendStringInfoString(out, "members have missed DDL");
 			break;
 		case PAXOS_COMMAND_SERVER:
-			appendStringInfoString(out, c.u.server.step < PAXOS_SERVER_FENCE ? "databases"
-																			 : "order of roles");
+			appendStringInfoString(out, c.u.server.step < PAXOS_SERVER_FENCE ||
+												c.u.server.step == PAXOS_SERVER_RENAME
+											? "databases"
+											: "order of roles");
 			break;
 		case PAXOS_COMMAND_ANALYZE:
 			appendStringInfoString(out, "analyze");

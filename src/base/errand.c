@@ -58,6 +58,7 @@ typedef struct Request
 #define ARGUMENT_OFFSET (QUEUE_BYTES + MAXALIGN(sizeof(Request)))
 
 void (*paxos_errand_watch)(int cluster) = NULL;
+bool paxos_is_errand = false;
 
 extern PGDLLEXPORT void paxos_errand_main(Datum arg);
 
@@ -151,6 +152,7 @@ paxos_errand_main(Datum arg)
 	BackgroundWorkerInitializeConnectionByOid(request->database, InvalidOid,
 											  BGWORKER_BYPASS_ALLOWCONN);
 	paxos_worker_secure();
+	paxos_is_errand = true;
 	SetConfigOption("client_min_messages", "warning", PGC_SUSET, PGC_S_OVERRIDE);
 	PG_TRY();
 	{

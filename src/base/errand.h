@@ -21,6 +21,9 @@ extern char *paxos_errand_in(int cluster, PaxosErrand errand, const void *argume
 /* If set, it is called now and then while this process waits for an errand, and can end it with an error. */
 extern void (*paxos_errand_watch)(int cluster);
 
+/* Is this process an errand?  Users' event triggers do not fire for its statements (ddl/origin/events.c). */
+extern bool paxos_is_errand;
+
 /* In an errand: commits, and begins the next transaction. */
 extern void paxos_errand_commit(void);
 

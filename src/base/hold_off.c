@@ -5,6 +5,8 @@
  *
  * The session is usually in another database, so everything here names the cluster it means.
  *
+ * Sessions that copy the database share one hold-off, which ends when the last of them is done.
+ *
  * State: whose workers this backend holds off; in shared memory, that somebody does, and which backends serve peers.  A session that ends
  * gives back what it holds, whatever has ended it.
  */
@@ -31,6 +33,16 @@
 
 /* Of which cluster this backend keeps the workers away; -1: of none. */
 static int held_off = -1;
+static bool is_sharing = false;
+
+/* In shared memory, by cluster, under its identity_lock. */
+typedef struct Sharing
+{
+	int sessions;
+	px_usec as_of; /* the database has what was acknowledged by then */
+} Sharing;
+
+static Sharing *sharings = NULL;
 
 /*
  * In shared memory, by process number.  pg_stat_activity would not do, because any session can take their name.
@@ -41,7 +53,7 @@ static int *peer_pids = NULL;
 Size
 paxos_hold_off_shmem_size(void)
 {
-	return MAXALIGN(mul_size(sizeof(int), MaxBackends));
+	return sizeof(Sharing) * PAXOS_MAX_ALL_CLUSTERS + MAXALIGN(mul_size(sizeof(int), MaxBackends));
 }
 
 void
@@ -49,9 +61,10 @@ paxos_hold_off_shmem_init(void)
 {
 	bool found;
 
-	peer_pids = ShmemInitStruct("paxos peer connections", paxos_hold_off_shmem_size(), &found);
+	sharings = ShmemInitStruct("paxos peer connections", paxos_hold_off_shmem_size(), &found);
+	peer_pids = (int *) (sharings + PAXOS_MAX_ALL_CLUSTERS);
 	if (!found)
-		memset(peer_pids, 0, paxos_hold_off_shmem_size());
+		memset(sharings, 0, paxos_hold_off_shmem_size());
 }
 
 void
@@ -116,25 +129,27 @@ end_peers(int cluster)
 	return any;
 }
 
-void
-paxos_workers_hold_off(int cluster, bool hold)
+int
+paxos_count_other_clients(Oid database)
 {
-	PaxosShared *shared;
-	LWLock *identity_lock;
+	int n = 0;
 
-	if (paxos_shared == NULL)
-		return;
-	shared = paxos_shared_of(cluster);
-	identity_lock = paxos_lock_of(cluster, PAXOS_LWLOCK_IDENTITY);
-
-	if (!hold)
+	for (int i = 0; i < MaxConnections; i++)
 	{
-		held_off = -1;
-		LWLockAcquire(identity_lock, LW_EXCLUSIVE);
-		shared->hold_off = false;
-		LWLockRelease(identity_lock);
-		return;
+		const PGPROC *proc = GetPGProcByNumber(i);
+		int pid = proc->pid;
+
+		n += proc->databaseId == database && pid != MyProcPid && pid != peer_pids[i] &&
+			 BackendPidGetProc(pid) == proc;
 	}
+	return n;
+}
+
+static void
+begin_holding(int cluster)
+{
+	PaxosShared *shared = paxos_shared_of(cluster);
+	LWLock *identity_lock = paxos_lock_of(cluster, PAXOS_LWLOCK_IDENTITY);
 
 	/* Else a session killed in DROP DATABASE would stop the node for ever. */
 	PAXOS_ONCE(before_shmem_exit(release_hold_off, (Datum) 0));
@@ -151,6 +166,42 @@ paxos_workers_hold_off(int cluster, bool hold)
 	shared->hold_off = true;
 	held_off = cluster;
 	LWLockRelease(identity_lock);
+}
+
+static void
+let_go(int cluster)
+{
+	LWLock *identity_lock = paxos_lock_of(cluster, PAXOS_LWLOCK_IDENTITY);
+	bool is_last;
+
+	if (held_off != cluster)
+		return;
+	LWLockAcquire(identity_lock, LW_EXCLUSIVE);
+	is_last = !is_sharing || --sharings[cluster].sessions == 0;
+	paxos_shared_of(cluster)->hold_off = !is_last;
+	LWLockRelease(identity_lock);
+	held_off = -1;
+	if (is_sharing && is_last && PaxosIsFurther(cluster))
+		paxos_place_renew_workers(cluster);
+	is_sharing = false;
+}
+
+void
+paxos_workers_hold_off(int cluster, bool hold)
+{
+	PaxosShared *shared;
+
+	if (paxos_shared == NULL)
+		return;
+	shared = paxos_shared_of(cluster);
+
+	if (!hold)
+	{
+		let_go(cluster);
+		return;
+	}
+
+	begin_holding(cluster);
 
 	/*
 	 * Signal again on every turn: a worker that had passed
@@ -177,7 +228,7 @@ paxos_workers_hold_off(int cluster, bool hold)
 			there |= end_peers(cluster);
 			if (!there)
 				break;
-			PAXOS_SLEEP(50L, "PaxosWorkersLetGo");
+			PAXOS_SLEEP(5L, "PaxosWorkersLetGo");
 		}
 	}
 	PG_CATCH();
@@ -187,6 +238,40 @@ paxos_workers_hold_off(int cluster, bool hold)
 		PG_RE_THROW();
 	}
 	PG_END_TRY();
+}
+
+void
+paxos_hold_off_share(int cluster, px_usec as_of)
+{
+	LWLock *identity_lock = paxos_lock_of(cluster, PAXOS_LWLOCK_IDENTITY);
+
+	begin_holding(cluster);
+	LWLockAcquire(identity_lock, LW_EXCLUSIVE);
+	sharings[cluster] = (Sharing){.sessions = 1};
+	is_sharing = true;
+	LWLockRelease(identity_lock);
+
+	/* PostgreSQL would take a second to restart them. */
+	if (PaxosIsFurther(cluster))
+		paxos_place_stop_workers(cluster);
+	paxos_workers_hold_off(cluster, true);
+	LWLockAcquire(identity_lock, LW_EXCLUSIVE);
+	sharings[cluster].as_of = as_of;
+	LWLockRelease(identity_lock);
+}
+
+bool
+paxos_hold_off_join(int cluster, px_usec as_of)
+{
+	LWLock *identity_lock = paxos_lock_of(cluster, PAXOS_LWLOCK_IDENTITY);
+
+	PAXOS_ONCE(before_shmem_exit(release_hold_off, (Datum) 0));
+	LWLockAcquire(identity_lock, LW_EXCLUSIVE);
+	is_sharing = sharings[cluster].sessions > 0 && sharings[cluster].as_of >= as_of;
+	sharings[cluster].sessions += is_sharing;
+	held_off = is_sharing ? cluster : -1;
+	LWLockRelease(identity_lock);
+	return is_sharing;
 }
 
 void

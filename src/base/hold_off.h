@@ -6,6 +6,8 @@
 #ifndef PAXOS_BASE_HOLD_OFF_H
 #define PAXOS_BASE_HOLD_OFF_H
 
+#include "core/px_base.h"
+
 extern Size paxos_hold_off_shmem_size(void);
 extern void paxos_hold_off_shmem_init(void);
 
@@ -19,7 +21,17 @@ extern void paxos_hold_off_note_client(bool is_peer);
  */
 extern void paxos_workers_hold_off(int cluster, bool hold);
 
-/* The same until the end of the transaction, whichever way it ends. */
+/*
+ * The same for a copy of the database, which has what was acknowledged by 'as_of'.  The second returns false, and does nothing,
+ * unless another session holds the workers off for a copy that is as recent.  paxos_workers_hold_off() lets go of both.
+ */
+extern void paxos_hold_off_share(int cluster, px_usec as_of);
+extern bool paxos_hold_off_join(int cluster, px_usec as_of);
+
+/* The sessions in that database that no hold-off ends. */
+extern int paxos_count_other_clients(Oid database);
+
+/* As paxos_workers_hold_off() until the end of the transaction, whichever way it ends. */
 extern void paxos_hold_off_until_end(void);
 
 /*

@@ -390,6 +390,17 @@ paxos_place_stop_workers(int cluster)
 	LWLockRelease(change_lock);
 }
 
+void
+paxos_place_renew_workers(int cluster)
+{
+	LWLockAcquire(change_lock, LW_EXCLUSIVE);
+	SLOT(cluster)->token++;
+	SLOT(cluster)->workers = 0;
+	LWLockRelease(change_lock);
+	if (!paxos_place_start_workers(cluster))
+		paxos_wake_steward();
+}
+
 /* PostgreSQL forgets a worker whose exit code is 0. */
 void
 paxos_place_check_worker(void)

@@ -57,6 +57,9 @@ extern bool paxos_place_start_workers(int cluster);
 extern void paxos_place_stop_workers(int cluster);
 extern void paxos_place_free(int cluster);
 
+/* New workers take their places, without the delay of a restart. */
+extern void paxos_place_renew_workers(int cluster);
+
 /* Makes released places ready for their next database.  False if a process still holds one. */
 extern bool paxos_places_clean(void);
 

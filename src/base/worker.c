@@ -27,6 +27,7 @@
 #include "base/clusters.h"
 #include "base/compat.h"
 #include "base/hold_off.h"
+#include "base/places.h"
 #include "base/settings.h"
 #include "base/stand_aside.h"
 #include "base/worker.h"
@@ -44,6 +45,7 @@ leave(int code, Datum arg)
 	if (*place == PaxosMyProcNumber())
 		*place = -1;
 	LWLockRelease(place_lock);
+	paxos_place_check_worker();
 }
 
 static void

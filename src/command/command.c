@@ -830,9 +830,11 @@ get_server(PaxosReader *r, PaxosServerOp *op)
 	op->awaited = palloc0(sizeof(uint64) * (2 * op->n_awaited + 1));
 	for (int i = 0; i < 2 * op->n_awaited && !r->bad; i++)
 		op->awaited[i] = paxos_get_uint(r, 8);
-	r->bad = r->bad || r->version < PAXOS_VERSION_1_4 || op->step < PAXOS_SERVER_BEGIN ||
-			 op->step > PAXOS_SERVER_RELEASE || strlen(op->name) >= NAMEDATALEN ||
-			 (op->step != PAXOS_SERVER_BEGIN && op->number <= 0) || op->room > PAXOS_MAX_PLACES;
+	r->bad =
+		r->bad || r->version < PAXOS_VERSION_1_4 || op->step < PAXOS_SERVER_BEGIN ||
+		op->step > (r->version >= PAXOS_VERSION_1_5 ? PAXOS_SERVER_RENAME : PAXOS_SERVER_RELEASE) ||
+		strlen(op->name) >= NAMEDATALEN || (op->step != PAXOS_SERVER_BEGIN && op->number <= 0) ||
+		op->room > PAXOS_MAX_PLACES;
 }
 
 static void

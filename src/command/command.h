@@ -337,14 +337,15 @@ typedef enum PaxosServerStep
 	PAXOS_SERVER_DROP,
 	PAXOS_SERVER_FENCE,
 	PAXOS_SERVER_ORDER,
-	PAXOS_SERVER_RELEASE
+	PAXOS_SERVER_RELEASE,
+	PAXOS_SERVER_RENAME /* from version 7 */
 } PaxosServerStep;
 
 /* A change of the databases of a replicated server, or of the order of its roles (protocol.md § 7.1). */
 typedef struct PaxosServerOp
 {
 	PaxosServerStep step;
-	int64 number; /* of the database; from FENCE on, the epoch */
+	int64 number; /* of the database; from FENCE to RELEASE, the epoch */
 	const char *name;
 	const char *options;
 	bool is_template;

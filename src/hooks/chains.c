@@ -408,6 +408,8 @@ needs_call(Oid function)
 static void
 on_call(FmgrHookEventType event, FmgrInfo *function, Datum *arg)
 {
+	if (paxos_events_skip_call(function))
+		return;
 	paxos_watchdog_on_call(event, function);
 	if (paxos_cascade_active)
 		paxos_cascade_on_call(event, function);

@@ -282,16 +282,13 @@ paxos_conninfo_hash(const char *conninfo)
 	return hash_bytes((const unsigned char *) conninfo, (int) strlen(conninfo));
 }
 
-/* A frozen server must not hold the caller up.  One that answers the proposer is merely slow. */
-static bool
-deserves_patience(const char *conninfo, px_usec waited_us)
+bool
+paxos_is_in_contact(const char *conninfo)
 {
 	uint32 hash = paxos_conninfo_hash(conninfo);
 	TimestampTz now = GetCurrentTimestamp();
 	TimestampTz last_contact = 0;
 
-	if (paxos_membership_here() == PAXOS_JOINING)
-		return waited_us < JOINING_PATIENCE_US;
 	LWLockAcquire(paxos_proposer_lock, LW_SHARED);
 	for (int i = 0; i < paxos_shared->n_peers; i++)
 	{
@@ -302,6 +299,14 @@ deserves_patience(const char *conninfo, px_usec waited_us)
 	}
 	LWLockRelease(paxos_proposer_lock);
 	return !TimestampDifferenceExceeds(last_contact, now, CONTACT_MS);
+}
+
+/* A frozen server must not hold the caller up.  One that answers the proposer is merely slow. */
+static bool
+deserves_patience(const char *conninfo, px_usec waited_us)
+{
+	return paxos_membership_here() == PAXOS_JOINING ? waited_us < JOINING_PATIENCE_US
+													: paxos_is_in_contact(conninfo);
 }
 
 /* False if the login is still not over after the longest wait. */

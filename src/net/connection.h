@@ -39,6 +39,9 @@ extern bool paxos_client_has_node_slot(void);
 /* By which the proposer publishes whom it is in contact with. */
 extern uint32 paxos_conninfo_hash(const char *conninfo);
 
+/* Has the member with that address recently answered this node's proposer? */
+extern bool paxos_is_in_contact(const char *conninfo);
+
 typedef struct PaxosConn PaxosConn;
 
 /*

@@ -44,6 +44,8 @@
 #include "storage/ipc.h"
 #include "utils/memutils.h"
 
+#include "base/clusters.h"
+#include "base/settings.h"
 #include "base/worker_settings.h"
 #include "net/connection.h"
 #include "net/login.h"
@@ -363,6 +365,8 @@ gather_params(Params *p, const char *conninfo, const char *application_name, cha
 			given = pstrdup(o->val);
 		else if (strcmp(o->keyword, "hostaddr") == 0)
 			linitial(p->values) = pstrdup(o->val);
+		else if (strcmp(o->keyword, "dbname") == 0 && PaxosIsFurther(paxos_cluster))
+			add_param(p, "dbname", paxos_database); /* it can have been renamed */
 		else if (!is_ours)
 			add_param(p, o->keyword, o->val);
 		if (strcmp(o->keyword, "host") == 0 && strpbrk(o->val, "/@,") == NULL)

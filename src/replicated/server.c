@@ -1,12 +1,13 @@
 /*
  * server.c
- *	  The databases of a replicated server: paxos.server_database, paxos.dropped_database and paxos.role_order.
+ *	  The databases of a replicated server: paxos.server_database, paxos.database_option, paxos.dropped_database and paxos.role_order.
  *
  * They follow from the log, also on a witness, and are part of a snapshot.  Each step is judged at its slot:
  *
  *		BEGIN			adds the row of the root, with number 0
  *		CREATE, CONVERT	adds a row, unless the number is spent, the name is taken, or there is no room
- *		READY, ALTER	changes it
+ *		READY, ALTER	changes it.  Only version 1.4 sends ALTER: options now travel like roles (roles/database_options.c)
+ *		RENAME			changes the name of one that is ready, unless the name is taken
  *		ABANDON			spends the number, unless the database is ready
  *		DROP			spends the number of one that is ready
  *		FENCE, ORDER, RELEASE	raise an epoch (roles/order.c)
@@ -33,6 +34,7 @@
 #include "tables/table.h"
 
 #define DATABASES "server_database"
+#define OPTIONS "database_option"
 #define DROPPED "dropped_database"
 #define ORDER "role_order"
 #define TRANCHE "paxos databases"
@@ -61,7 +63,7 @@ typedef struct Shared
 } Shared;
 
 const char *const paxos_listed_states[] = {"creating", "converting", "ready"};
-const char *const paxos_server_tables[] = {DATABASES, DROPPED, ORDER, NULL};
+const char *const paxos_server_tables[] = {DATABASES, OPTIONS, DROPPED, ORDER, NULL};
 
 static Shared *shared = NULL;
 static LWLock *lock = NULL;
@@ -73,7 +75,12 @@ static PaxosListing to_publish;
 bool
 paxos_is_server_table(const char *name)
 {
-	return strcmp(name, DATABASES) == 0 || strcmp(name, DROPPED) == 0 || strcmp(name, ORDER) == 0;
+	for (int i = 0; paxos_server_tables[i] != NULL; i++)
+	{
+		if (strcmp(name, paxos_server_tables[i]) == 0)
+			return true;
+	}
+	return false;
 }
 
 /* ---- rows ---- */
@@ -126,7 +133,7 @@ put_row(const char *table, int64 number, Datum *values)
 		CatalogTupleInsert(rel, heap_form_tuple(RelationGetDescr(rel), values, nulls));
 	table_close(rel, NoLock);
 	CommandCounterIncrement();
-	changed = true;
+	changed |= strcmp(table, OPTIONS) != 0; /* sessions write those, and they are not in the copy */
 }
 
 static bool
@@ -183,14 +190,10 @@ paxos_listing_read(PaxosListing *listing)
 		if (DatumGetInt64(values[COLUMN_NUMBER]) == 0)
 			listing->whole = true;
 		else if (listing->n < PAXOS_MAX_PLACES)
-			listing->rows[listing->n++] =
-				(PaxosListed){DatumGetInt64(values[COLUMN_NUMBER]),
-							  *DatumGetName(values[COLUMN_NAME]),
-							  state_of(values),
-							  (px_node) DatumGetInt32(values[COLUMN_ORIGIN]),
-							  DatumGetBool(values[COLUMN_IS_TEMPLATE]),
-							  DatumGetInt32(values[COLUMN_CONNECTION_LIMIT]),
-							  (uint64) DatumGetInt64(values[COLUMN_AWAITED])};
+			listing->rows[listing->n++] = (PaxosListed){
+				DatumGetInt64(values[COLUMN_NUMBER]), *DatumGetName(values[COLUMN_NAME]),
+				state_of(values), (px_node) DatumGetInt32(values[COLUMN_ORIGIN]),
+				(uint64) DatumGetInt64(values[COLUMN_AWAITED])};
 	}
 }
 
@@ -225,6 +228,51 @@ paxos_fate_of(int64 number)
 		return PAXOS_NOT_GONE;
 	return DatumGetBool(heap_getattr(linitial(rows), 2, desc, &isnull)) ? PAXOS_DROPPED
 																		: PAXOS_ABANDONED;
+}
+
+/* ---- options ---- */
+
+bool
+paxos_listed_database_options(int64 number, PaxosDatabaseOptions *options)
+{
+	TupleDesc desc;
+	List *rows = latest_rows(OPTIONS, number, &desc);
+	Datum values[COLUMNS];
+	bool nulls[COLUMNS];
+
+	if (rows != NIL)
+	{
+		heap_deform_tuple(linitial(rows), desc, values, nulls);
+		*options = (PaxosDatabaseOptions){DatumGetBool(values[1]), DatumGetInt32(values[2]),
+										  DatumGetBool(values[3])};
+		return true;
+	}
+	if (number == 0 || !read_database(number, values))
+		return false;
+	*options = (PaxosDatabaseOptions){DatumGetBool(values[COLUMN_IS_TEMPLATE]),
+									  DatumGetInt32(values[COLUMN_CONNECTION_LIMIT]), true};
+	return true;
+}
+
+/* DROP leaves the row of its database to this, because it must not wait for a session that is writing one. */
+void
+paxos_listed_alter(int64 number, PaxosDatabaseOptions options)
+{
+	TupleDesc desc;
+	ListCell *lc;
+
+	put_row(OPTIONS, number,
+			(Datum[]){Int64GetDatum(number), BoolGetDatum(options.is_template),
+					  Int32GetDatum(options.connection_limit),
+					  BoolGetDatum(options.allows_connections)});
+	foreach (lc, latest_rows(OPTIONS, -1, &desc))
+	{
+		bool isnull;
+		int64 other = DatumGetInt64(heap_getattr(lfirst(lc), 1, desc, &isnull));
+
+		if (paxos_fate_of(other) != PAXOS_NOT_GONE)
+			put_row(OPTIONS, other, NULL);
+	}
 }
 
 /* ---- at the slot ---- */
@@ -275,6 +323,20 @@ set_column(int64 number, int column, Datum value)
 }
 
 static bool
+rename_database(const PaxosServerOp *op)
+{
+	PaxosListing listing;
+	const PaxosListed *row;
+
+	paxos_listing_read(&listing);
+	row = paxos_listed(&listing, op->number, NULL);
+	return row != NULL && row->state == PAXOS_LISTED_READY &&
+		   paxos_listed(&listing, 0, op->name) == NULL &&
+		   set_column(op->number, COLUMN_NAME,
+					  DirectFunctionCall1(namein, CStringGetDatum(op->name)));
+}
+
+static bool
 raise_epoch(const PaxosServerOp *op)
 {
 	PaxosEpochs epochs = paxos_epochs_read(NULL);
@@ -312,6 +374,8 @@ paxos_server_apply(const PaxosServerOp *op, px_node origin)
 			return set_column(op->number, COLUMN_IS_TEMPLATE, BoolGetDatum(op->is_template)) &&
 				   set_column(op->number, COLUMN_CONNECTION_LIMIT,
 							  Int32GetDatum(op->connection_limit));
+		case PAXOS_SERVER_RENAME:
+			return rename_database(op);
 		case PAXOS_SERVER_ABANDON:
 		case PAXOS_SERVER_DROP:
 			return spend(op->number, op->step == PAXOS_SERVER_DROP);

@@ -26,11 +26,17 @@ typedef struct PaxosListed
 	NameData name;
 	PaxosListedState state;
 	px_node origin;
-	bool is_template;
-	int32 connection_limit;
 	uint64
 		awaited; /* a stamp of its log, up to which its definitions precede the last change of roles */
 } PaxosListed;
+
+/* Those of ALTER DATABASE. */
+typedef struct PaxosDatabaseOptions
+{
+	bool is_template;
+	int32 connection_limit;
+	bool allows_connections;
+} PaxosDatabaseOptions;
 
 /* The row of paxos.role_order (roles/order.c). */
 typedef struct PaxosEpochs
@@ -63,6 +69,10 @@ extern void paxos_listing_read(PaxosListing *listing);
 extern char *paxos_listed_options(int64 number);
 extern PaxosFate paxos_fate_of(int64 number);
 extern PaxosEpochs paxos_epochs_read(Snapshot snapshot);
+
+/* False if the database is not listed, or is a root that has never been altered.  The second needs the lock of the root database. */
+extern bool paxos_listed_database_options(int64 number, PaxosDatabaseOptions *options);
+extern void paxos_listed_alter(int64 number, PaxosDatabaseOptions options);
 
 /* By number, or by name; NULL if it is not there. */
 extern const PaxosListed *paxos_listed(const PaxosListing *listing, int64 number, const char *name);

@@ -49,6 +49,7 @@
 #include "roles/bootstrap.h"
 #include "roles/catalog_write.h"
 #include "roles/change.h"
+#include "roles/database_options.h"
 #include "roles/deparse.h"
 #include "roles/former.h"
 #include "roles/replicated.h"
@@ -570,6 +571,10 @@ apply_changes(const Applying *a, const List *changes)
 				break;
 			case PAXOS_ROLE_OWNER:
 				set_privileges(a, changes, foreach_current_index(lc));
+				break;
+			case PAXOS_ROLE_OPTIONS:
+				lock_database();
+				paxos_database_options_apply(c);
 				break;
 			case PAXOS_ROLE_MEMBER:
 			case PAXOS_ROLE_STAMP:

@@ -388,6 +388,15 @@ acl_of(const List *items)
 }
 
 void
+paxos_database_set_column(Oid database, AttrNumber column, Datum value)
+{
+	HeapTuple row = row_to_change(paxos_key_of_object(DatabaseRelationId, database));
+
+	if (row != NULL)
+		(void) update_row(DatabaseRelationId, row, column, value, false);
+}
+
+void
 paxos_database_set_privileges(Oid owner, const List *items)
 {
 	HeapTuple row = row_to_change(paxos_key_of_database());

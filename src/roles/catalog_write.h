@@ -35,6 +35,9 @@ extern void paxos_role_revoke_all(Oid role);
 /* A value of NULL resets the setting, and a name of NULL all of them. */
 extern void paxos_role_set_setting(Oid database, Oid role, const char *name, const char *value);
 
+/* Of any database of this server. */
+extern void paxos_database_set_column(Oid database, AttrNumber column, Datum value);
+
 /* 'items' is a list of AclItem *. */
 extern void paxos_database_set_privileges(Oid owner, const List *items);
 

@@ -139,6 +139,8 @@ is_well_formed(const PaxosRoleChange *c)
 			return c->name != NULL;
 		case PAXOS_ROLE_PRIVILEGES:
 			return c->value != NULL;
+		case PAXOS_ROLE_OPTIONS:
+			return c->name != NULL && c->value != NULL && strlen(c->value) > 2;
 		case PAXOS_ROLE_STAMP:
 			return c->name != NULL && c->value != NULL;
 		case PAXOS_ROLE_RESET:

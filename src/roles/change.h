@@ -23,6 +23,7 @@
  *	DATABASE_SETTING	the same, for this database only
  *	OWNER				the owner of the database, or NULL if it stays	(privileges on it go)
  *	PRIVILEGES			the grantee	the grantor		privileges, a space, grant options
+ *	OPTIONS				NULL		a database's number		its options	(from version 7; roles/database_options.c)
  *	STAMP				NULL		of the root		its epoch	(in the snapshot of a further database)
  *
  * For settings and RESET, a role of NULL means all roles.  For PRIVILEGES it means the owner.  In a further database, RESET
@@ -42,6 +43,7 @@ typedef enum PaxosRoleChangeKind
 	PAXOS_ROLE_DATABASE_SETTING = 'L',
 	PAXOS_ROLE_OWNER = 'O',
 	PAXOS_ROLE_PRIVILEGES = 'P',
+	PAXOS_ROLE_OPTIONS = 'B',
 	PAXOS_ROLE_STAMP = 'W'
 } PaxosRoleChangeKind;
 

@@ -106,6 +106,13 @@ catch_up(const void *argument)
 }
 
 void
+paxos_catch_up_in(int cluster)
+{
+	(void) paxos_errand_in(cluster, catch_up, NULL, 0);
+	AcceptInvalidationMessages();
+}
+
+void
 paxos_roles_catch_up(void)
 {
 	PaxosListing listing;
@@ -118,7 +125,7 @@ paxos_roles_catch_up(void)
 		int cluster = paxos_place_numbered(listing.rows[i].number);
 
 		if (cluster >= 0)
-			(void) paxos_errand_in(cluster, catch_up, NULL, 0);
+			paxos_catch_up_in(cluster);
 	}
 }
 

@@ -20,4 +20,7 @@ extern void paxos_order_after_locks(void);
 /* For the steward, after paxos_role_drop_later(). */
 extern void paxos_roles_drop_unneeded(void);
 
+/* From any database: this node applies what the log of that cluster has acknowledged. */
+extern void paxos_catch_up_in(int cluster);
+
 #endif /* PAXOS_ROLES_ORDER_H */

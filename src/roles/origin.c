@@ -50,6 +50,7 @@
 #include "replicated/server.h"
 #include "roles/bootstrap.h"
 #include "roles/catalog_read.h"
+#include "roles/database_options.h"
 #include "roles/deparse.h"
 #include "roles/order.h"
 #include "roles/origin.h"
@@ -784,6 +785,23 @@ alter_owned(Statement *s, const List *specs, const RoleSpec *new_owner)
 	}
 }
 
+/* The lock is the root's, whichever database the statement names. */
+static void
+alter_options(Statement *s, const AlterDatabaseStmt *stmt)
+{
+	Oid database = get_database_oid(stmt->dbname, false);
+
+	if (PaxosOwnsDatabase(database, GetUserId()))
+		lock_database();
+	run(s);
+	lock_database();
+	paxos_database_options_require_version();
+	paxos_ddl_ask(
+		"SELECT 'the extension has not been updated there' WHERE to_regclass($4::text) IS NULL",
+		"paxos.database_option", "Run ALTER EXTENSION paxos_ext UPDATE on that node.");
+	s->d.changes = paxos_database_options_describe(database);
+}
+
 /* ---- commands ---- */
 
 /* Other changes are applied together with those before them. */
@@ -858,6 +876,8 @@ paxos_is_role_statement(Node *parse, Oid database)
 		case T_AlterRoleSetStmt:
 			return ((AlterRoleSetStmt *) parse)->database == NULL ||
 				   is_database(((AlterRoleSetStmt *) parse)->database, database);
+		case T_AlterDatabaseStmt:
+			return paxos_alters_database_options((AlterDatabaseStmt *) parse);
 		case T_AlterDatabaseSetStmt:
 			return is_database(((AlterDatabaseSetStmt *) parse)->dbname, database);
 		case T_AlterOwnerStmt:
@@ -920,6 +940,9 @@ execute(Statement *s, Node *parse)
 						   stmt->setstmt);
 			break;
 		}
+		case T_AlterDatabaseStmt:
+			alter_options(s, (AlterDatabaseStmt *) parse);
+			break;
 		case T_AlterDatabaseSetStmt:
 			alter_settings(s, NULL, MyDatabaseId, ((AlterDatabaseSetStmt *) parse)->setstmt);
 			break;

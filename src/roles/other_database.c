@@ -574,7 +574,7 @@ owned_statement(PaxosUtility *u, const Database *d)
 		refuse_from_here("privileges on parameters", InvalidOid);
 }
 
-/* A further database has these options on all nodes (server/statements.c).  The tablespace is each node's own. */
+/* Only a replicated server has these options on all nodes (roles/database_options.c).  The tablespace is each node's own. */
 static void
 alter_database(PaxosUtility *u)
 {
@@ -590,8 +590,7 @@ alter_database(PaxosUtility *u)
 		foreach (lc, replicated_databases())
 			is_replicated |= ((const Database *) lfirst(lc))->oid == database;
 	}
-	if (is_replicated && !PaxosIsFurther(paxos_cluster_find(stmt->dbname)) &&
-		stmt->options != NIL && PaxosOwnsDatabase(database, GetUserId()) &&
+	if (is_replicated && stmt->options != NIL && PaxosOwnsDatabase(database, GetUserId()) &&
 		strcmp(linitial_node(DefElem, stmt->options)->defname, "tablespace") != 0)
 		paxos_refuse_one_node("ALTER DATABASE",
 							  "These options of the database are not replicated.");
@@ -799,7 +798,7 @@ paxos_other_database_utility(PaxosUtility *u)
 		create_database(u);
 		return;
 	}
-	if (IsA(stmt, AlterDatabaseStmt) && concerns_server(stmt))
+	if (IsA(stmt, AlterDatabaseStmt) && !is_delegated(stmt, InvalidOid) && concerns_server(stmt))
 	{
 		alter_database(u);
 		return;

@@ -655,10 +655,9 @@ paxos_ordered_find_start(Oid relid)
 }
 
 /* A caller that finds the counter released meanwhile claims the sequence itself, and this command has no effect. */
-static void
-release(uint64 id)
+static px_counter_result
+release(uint64 id, px_range range)
 {
-	px_range range = paxos_range_read(id);
 	px_counter_request request = {.id = id,
 								  .verb = PX_COUNTER_RELEASE,
 								  .term = range.term,
@@ -667,8 +666,6 @@ release(uint64 id)
 								  .forced = range.forced};
 	px_counter_answer answer;
 
-	if (range.holder != paxos_shared->node_id)
-		return;
 	while ((answer = paxos_counter_ask(range.holder, &request)).result == PX_COUNTER_WAIT)
 		paxos_counter_sleep(answer.count);
 	if (answer.result == PX_COUNTER_RELEASED)
@@ -676,6 +673,7 @@ release(uint64 id)
 									   .term = range.term,
 									   .end = PX_TERM_RELEASED,
 									   .used = answer.used});
+	return answer.result;
 }
 
 void
@@ -685,5 +683,30 @@ paxos_ordered_release_all(void)
 	int n = paxos_counter_ids(&ids);
 
 	for (int i = 0; i < n; i++)
-		release(ids[i]);
+	{
+		px_range range = paxos_range_read(ids[i]);
+
+		if (range.holder == paxos_shared->node_id)
+			(void) release(ids[i], range);
+	}
+}
+
+void
+paxos_ordered_recall_all(void)
+{
+	List *silent = NIL;
+	ListCell *lc;
+
+	foreach (lc, paxos_ordered_relids())
+	{
+		PaxosOrdered sequence;
+		px_range range;
+
+		if (!paxos_ordered_find(lfirst_oid(lc), &sequence))
+			continue;
+		range = paxos_range_read(sequence.id);
+		if (range.holder != 0 && !list_member_int(silent, range.holder) &&
+			release(sequence.id, range) == PX_COUNTER_SILENT)
+			silent = lappend_int(silent, range.holder);
+	}
 }

@@ -28,6 +28,9 @@ extern bool paxos_may_be_ordered(Oid relid);
 /* Returns the unused numbers of all sequences that this node holds, so that none is skipped if it stops. */
 extern void paxos_ordered_release_all(void);
 
+/* The same for those of all nodes that answer, so that the log has the exact positions. */
+extern void paxos_ordered_recall_all(void);
+
 /* DISCARD SEQUENCES */
 extern void paxos_ordered_discard(void);
 

@@ -2,7 +2,8 @@
  * root.c
  *	  What a statement about a database does in the root: it asks the members, sends its step, and waits until they have followed.
  *
- * A member that cannot be reached has no say, and is not waited for.  Its steward follows later, or raises an alarm.
+ * A member that is down or cut off has no say, and is not waited for.  Its steward follows later, or raises an alarm.  One that is
+ * in contact with this node can have clients, so a database counts as being in use there unless the member says otherwise.
  *
  * No state.
  */
@@ -19,11 +20,14 @@
 #include "base/settings.h"
 #include "base/sleep.h"
 #include "keyed/submit.h"
+#include "net/connection.h"
+#include "roles/database_options.h"
 #include "server/root.h"
 #include "server/standing.h"
 #include "session/wait.h"
 
-#define APPLICATION PAXOS_STATEMENT_APPLICATION "database"
+/* Clients cannot take the connections that are reserved under this name. */
+#define APPLICATION PAXOS_NODE_APPLICATION "database"
 
 /* As long as PostgreSQL waits for the sessions of a database to end. */
 #define SESSIONS_US UINT64CONST(5000000)
@@ -43,6 +47,7 @@
 typedef struct Change
 {
 	PaxosServerOp op; /* without texts */
+	NameData name;
 	bool force;
 	NameData user;
 } Change;
@@ -171,6 +176,19 @@ paxos_root_catch_up(PaxosRootView *root)
 	(void) hex_decode(hex, 2 * sizeof(*root), (char *) root);
 }
 
+static void
+send_options(Oid database)
+{
+	PaxosCommand command = {
+		.kind = PAXOS_COMMAND_DDL,
+		.u.ddl = paxos_role_op("CREATE DATABASE", paxos_database_options_describe(database), true)};
+	PaxosCommandResult result;
+
+	(void) paxos_submit_command(&command, &result);
+	if (result.failed)
+		paxos_result_raise(&result);
+}
+
 static char *
 list(const void *argument)
 {
@@ -180,9 +198,13 @@ list(const void *argument)
 						.number = place->number,
 						.name = NameStr(place->name),
 						.options = paxos_server_query(OPTIONS_QUERY, 1, params)};
+	bool is_closed = paxos_server_query("SELECT datallowconn FROM pg_database WHERE oid = $1::oid",
+										1, params)[0] == 'f';
 	PaxosListing listing;
 	int voters;
 
+	if (is_closed)
+		paxos_database_options_require_version();
 	op.is_template = paxos_server_query("SELECT datistemplate FROM pg_database WHERE oid = $1::oid",
 										1, params)[0] == 't';
 	op.connection_limit = atoi(
@@ -190,7 +212,11 @@ list(const void *argument)
 	paxos_listing_read(&listing);
 	op.room = paxos_root_require_room(listing.n + 1, op.name, place->existed, &voters);
 	if (paxos_root_submit(op))
+	{
+		if (is_closed)
+			send_options(place->database);
 		return psprintf("%d", voters);
+	}
 	paxos_listing_read(&listing);
 	if (paxos_listed(&listing, 0, op.name) == NULL && listing.n >= op.room)
 		paxos_refuse_for_room("The cluster", op.room);
@@ -208,8 +234,18 @@ paxos_root_list(int cluster)
 }
 
 static void
+raise_silence(const PaxosQuestion *q)
+{
+	ereport(ERROR, (errcode(ERRCODE_OBJECT_IN_USE),
+					errmsg("the database may be in use on member \"%s\"", q->member->name),
+					errdetail("That member is running, but has not answered."),
+					errhint("Retry.  Its server log may say why.")));
+}
+
+static void
 require_unused(const Change *c)
 {
+	bool drops = c->op.step == PAXOS_SERVER_DROP;
 	const char *params[] = {psprintf(INT64_FORMAT, c->op.number),
 							c->force ? NameStr(c->user) : NULL};
 	px_usec deadline = paxos_now_us() + SESSIONS_US;
@@ -217,15 +253,26 @@ require_unused(const Change *c)
 	for (;;)
 	{
 		const PaxosQuestion *objection = NULL;
+		const PaxosQuestion *silent = NULL;
+		bool is_late = paxos_now_us() > deadline;
 		int n;
-		PaxosQuestion *q = ask_all("SELECT paxos.check_drop($1::bigint, $2::name)", 2, params, &n);
+		PaxosQuestion *q = ask_all(drops ? "SELECT paxos.check_drop($1::bigint, $2::name)"
+										 : "SELECT paxos.check_rename($1::bigint)",
+								   drops ? 2 : 1, params, &n);
 
 		for (int i = 0; i < n; i++)
-			objection = objects(&q[i]) ? &q[i] : objection;
-		if (objection == NULL)
-			return;
-		if (objection->sqlstate != ERRCODE_OBJECT_IN_USE || paxos_now_us() > deadline)
+		{
+			if (objects(&q[i]))
+				objection = &q[i];
+			else if (q[i].error != NULL && paxos_is_in_contact(q[i].member->conninfo))
+				silent = &q[i];
+		}
+		if (objection != NULL && (objection->sqlstate != ERRCODE_OBJECT_IN_USE || is_late))
 			raise_objection(objection);
+		if (silent != NULL && is_late)
+			raise_silence(silent);
+		if (objection == NULL && silent == NULL)
+			return;
 		PAXOS_SLEEP(SESSIONS_LOOK_MS, "PaxosDatabase");
 	}
 }
@@ -234,16 +281,31 @@ static char *
 change(const void *argument)
 {
 	const Change *c = argument;
+	PaxosServerOp op = c->op;
+	PaxosListing listing;
+	int voters;
 
-	if (c->op.step == PAXOS_SERVER_DROP)
+	op.name = NameStr(c->name);
+	if (op.step == PAXOS_SERVER_RENAME)
+	{
+		paxos_database_options_require_version();
+		(void) paxos_root_require_room(0, op.name, false, &voters); /* for a local namesake */
+	}
+	if (op.step != PAXOS_SERVER_READY)
 		require_unused(c);
-	if (!paxos_root_submit(c->op))
-		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_DATABASE),
-						c->op.step == PAXOS_SERVER_READY
-							? errmsg("the other members have given up the database")
-							: errmsg("the database has been dropped concurrently")));
-	paxos_root_await_members(c->op.number);
-	return NULL;
+	if (paxos_root_submit(op))
+	{
+		paxos_root_await_members(op.number);
+		return NULL;
+	}
+	paxos_listing_read(&listing);
+	if (op.step == PAXOS_SERVER_RENAME && paxos_listed(&listing, op.number, NULL) != NULL)
+		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_DATABASE),
+						errmsg("database \"%s\" already exists", op.name)));
+	ereport(ERROR,
+			(errcode(ERRCODE_UNDEFINED_DATABASE),
+			 op.step == PAXOS_SERVER_READY ? errmsg("the other members have given up the database")
+										   : errmsg("the database has been dropped concurrently")));
 }
 
 static void
@@ -259,16 +321,18 @@ paxos_root_ready(int64 number)
 }
 
 void
-paxos_root_alter(int64 number, bool is_template, int32 connection_limit)
+paxos_root_rename(int64 number, const char *name)
 {
-	send_change((Change){{PAXOS_SERVER_ALTER, number, .is_template = is_template,
-						  .connection_limit = connection_limit}});
+	Change c = {{PAXOS_SERVER_RENAME, number}};
+
+	namestrcpy(&c.name, name);
+	send_change(c);
 }
 
 void
 paxos_root_drop(int64 number, bool force)
 {
-	Change c = {{PAXOS_SERVER_DROP, number}, force};
+	Change c = {{PAXOS_SERVER_DROP, number}, .force = force};
 
 	namestrcpy(&c.user, superuser() ? "" : GetUserNameFromId(GetUserId(), false));
 	send_change(c);

@@ -19,7 +19,7 @@ extern int paxos_root_list(int cluster);
 
 /* Each of these returns when the members that can be reached have followed. */
 extern void paxos_root_ready(int64 number);
-extern void paxos_root_alter(int64 number, bool is_template, int32 connection_limit);
+extern void paxos_root_rename(int64 number, const char *name);
 extern void paxos_root_drop(int64 number, bool force);
 
 /* In the root itself: the same for what this node has applied; and an error unless all members have room for so many. */

@@ -6,14 +6,10 @@
  */
 #include "postgres.h"
 
-#include "access/htup_details.h"
-#include "catalog/pg_database.h"
 #include "libpq-fe.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "storage/shmem.h"
-#include "utils/inval.h"
-#include "utils/syscache.h"
 
 #include "base/alarm.h"
 #include "base/node_connections.h"
@@ -145,19 +141,14 @@ paxos_is_in_line(int64 number)
 	PaxosListing listing;
 	const PaxosListed *row;
 	PaxosDatabasePlace place;
-	HeapTuple tuple;
 
 	(void) paxos_listing_copy(&listing);
 	row = paxos_listed(&listing, number, NULL);
 	if (row == NULL || cluster < 0)
 		return row == NULL && cluster < 0;
-	if (!paxos_place_get(cluster, &place) || !paxos_standing_in(cluster).usable)
-		return false;
-	AcceptInvalidationMessages();
-	tuple = SearchSysCacheCopy1(DATABASEOID, ObjectIdGetDatum(place.database));
-	return tuple != NULL &&
-		   ((Form_pg_database) GETSTRUCT(tuple))->datistemplate == row->is_template &&
-		   ((Form_pg_database) GETSTRUCT(tuple))->datconnlimit == row->connection_limit;
+	return paxos_place_get(cluster, &place) &&
+		   strcmp(NameStr(place.name), NameStr(row->name)) == 0 &&
+		   paxos_standing_in(cluster).usable;
 }
 
 /* ---- problems ---- */

@@ -13,7 +13,8 @@
  * Whatever ends the session before the last step, a steward abandons the number, and all that was made for it goes.  A database
  * that existed before is given back instead.
  *
- * DROP DATABASE is one step of the root's log.  The stewards do the rest, on this server too.
+ * DROP DATABASE and RENAME are one step of the root's log.  The stewards do the rest, on this server too.  The options of
+ * ALTER DATABASE travel like roles (roles/database_options.c).
  *
  * No state.
  */
@@ -51,10 +52,13 @@
 #include "base/utility.h"
 #include "keyed/submit.h"
 #include "replicated/database.h"
+#include "roles/order.h"
+#include "roles/origin.h"
 #include "roles/other_database.h"
 #include "server/root.h"
 #include "server/standing.h"
 #include "server/statements.h"
+#include "server/template.h"
 #include "session/wait.h"
 
 PG_FUNCTION_INFO_V1(paxos_replicate_server);
@@ -75,6 +79,7 @@ typedef struct Making
 {
 	PaxosUtility *u; /* NULL: the database exists */
 	bool force;
+	px_usec began;
 	PaxosDatabasePlace place;
 	int cluster;
 	PaxosRootView root;
@@ -115,15 +120,6 @@ refuse(const char *what, const char *hint)
 	ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					errmsg("%s is not supported for a database of a replicated server", what),
 					hint != NULL ? errhint("%s", hint) : 0));
-}
-
-static void
-refuse_closing(const List *options)
-{
-	DefElem *allowed = option_named(options, "allow_connections");
-
-	if (allowed != NULL && allowed->arg != NULL && !defGetBoolean(allowed))
-		refuse("ALLOW_CONNECTIONS false", "Revoke CONNECT on the database instead.");
 }
 
 /* Waits until this node agrees with the root's log about that name.  Returns the number of its database, or 0. */
@@ -194,42 +190,26 @@ take_place(Making *m)
 	}
 }
 
-static char *
-catch_up(const void *argument)
-{
-	paxos_require_tables();
-	paxos_wait_applied(paxos_wait_read_index());
-	return NULL;
-}
-
-/* The copy of a replicated template has what was acknowledged before the statement.  Other nodes go on writing to it. */
 static void
 execute_create(Making *m)
 {
 	CreatedbStmt *stmt = (CreatedbStmt *) paxos_utility_copy(m->u);
 	DefElem *option = option_named(stmt->options, "template");
 	const char *name = option != NULL && option->arg != NULL ? defGetString(option) : "template1";
-	Form_pg_database template = database_named(name);
-	int cluster = paxos_cluster_find(name);
-	bool holds_off = cluster >= 0 && template != NULL &&
-					 (template->datistemplate || PaxosOwnsDatabase(template->oid, GetUserId()));
+	int cluster;
 
 	if (option_named(stmt->options, "oid") == NULL)
 		stmt->options =
 			lappend(stmt->options,
 					makeDefElem("oid", (Node *) makeFloat(psprintf("%u", m->place.database)), -1));
-	if (holds_off)
-	{
-		(void) paxos_errand_in(cluster, catch_up, NULL, 0);
-		paxos_workers_hold_off(cluster, true);
-	}
+	cluster = paxos_template_hold(name, m->began);
 	PG_TRY();
 	{
 		paxos_utility_next(m->u);
 	}
 	PG_FINALLY();
 	{
-		if (holds_off)
+		if (cluster >= 0)
 			paxos_workers_hold_off(cluster, false);
 	}
 	PG_END_TRY();
@@ -361,7 +341,7 @@ may_create_databases(void)
 }
 
 static void
-create_database(PaxosUtility *u, const PaxosRootView *root)
+create_database(PaxosUtility *u, const PaxosRootView *root, px_usec began)
 {
 	const CreatedbStmt *stmt = (CreatedbStmt *) u->pstmt->utilityStmt;
 	DefElem *oid = option_named(stmt->options, "oid");
@@ -369,13 +349,13 @@ create_database(PaxosUtility *u, const PaxosRootView *root)
 	Relation rel = table_open(DatabaseRelationId, AccessShareLock);
 
 	m->u = u;
+	m->began = began;
 	m->root = *root;
 	namestrcpy(&m->place.name, stmt->dbname);
 	m->place.database = oid != NULL
 							? defGetObjectId(oid)
 							: GetNewOidWithIndex(rel, DatabaseOidIndexId, Anum_pg_database_oid);
 	table_close(rel, AccessShareLock);
-	refuse_closing(stmt->options);
 	if (!OidIsValid(m->place.database) || get_database_name(m->place.database) != NULL)
 		paxos_utility_next(u); /* for its error */
 	make_or_undo(m);
@@ -409,6 +389,16 @@ is_whole(PaxosRootView *root)
 	return paxos_server_is_whole();
 }
 
+/* Its owner is in its own log.  A superuser can thus drop a database that no longer works. */
+static void
+catch_up_owner(int64 number)
+{
+	int cluster = paxos_place_numbered(number);
+
+	if (cluster >= 0 && !superuser())
+		paxos_catch_up_in(cluster);
+}
+
 static void
 drop_database(PaxosUtility *u, int64 number)
 {
@@ -418,45 +408,25 @@ drop_database(PaxosUtility *u, int64 number)
 
 	if (database == NULL || !PaxosOwnsDatabase(database->oid, GetUserId()) ||
 		database->datistemplate || database->oid == MyDatabaseId)
-	{
 		paxos_utility_next(u); /* for its error */
-		return;
-	}
-	if (paxos_is_meant_for_this_node())
-		refuse("DROP DATABASE on one node", "RESET paxos.ddl to drop it on all nodes.");
-	paxos_root_drop(number, force);
+	else
+		paxos_root_drop(number, force);
 }
 
 static void
-try_alter(void *u)
+rename_database(PaxosUtility *u, int64 number)
 {
-	paxos_utility_next(u);
-	CommandCounterIncrement();
-}
+	const RenameStmt *stmt = (RenameStmt *) u->pstmt->utilityStmt;
+	Form_pg_database database;
 
-/* PostgreSQL checks the statement.  Then the stewards carry it out, on this server too. */
-static void
-alter_database(PaxosUtility *u, int64 number)
-{
-	const AlterDatabaseStmt *stmt = (AlterDatabaseStmt *) u->pstmt->utilityStmt;
-	MemoryContext caller = CurrentMemoryContext;
-	ResourceOwner owner = CurrentResourceOwner;
-	FormData_pg_database after;
-	ErrorData *error;
-
-	if (option_named(stmt->options, "tablespace") != NULL)
-		refuse("SET TABLESPACE", NULL);
-	refuse_closing(stmt->options);
-	BeginInternalSubTransaction(NULL);
-	MemoryContextSwitchTo(caller);
-	error = paxos_catch_error(try_alter, u);
-	memcpy(&after, database_named(stmt->dbname), offsetof(FormData_pg_database, datfrozenxid));
-	RollbackAndReleaseCurrentSubTransaction();
-	MemoryContextSwitchTo(caller);
-	CurrentResourceOwner = owner;
-	if (error != NULL)
-		ReThrowError(error);
-	paxos_root_alter(number, after.datistemplate, after.datconnlimit);
+	(void) settled_number(stmt->newname);
+	database = database_named(stmt->subname);
+	if (database == NULL || !PaxosOwnsDatabase(database->oid, GetUserId()) ||
+		!may_create_databases() || database_named(stmt->newname) != NULL ||
+		database->oid == MyDatabaseId)
+		paxos_utility_next(u); /* for its error */
+	else
+		paxos_root_rename(number, stmt->newname);
 }
 
 static const char *
@@ -485,7 +455,7 @@ may_concern_server(const Node *stmt, const char *name)
 {
 	if (name == NULL || paxos_shared == NULL || !IsUnderPostmaster || IsBinaryUpgrade ||
 		XactReadOnly || RecoveryInProgress() || paxos_applying || paxos_trying ||
-		!IsTransactionState())
+		paxos_roles_delegated || !IsTransactionState())
 		return false;
 	if (IsA(stmt, CreatedbStmt))
 		return paxos_cluster_named(name) < 0 && may_create_databases() &&
@@ -498,6 +468,7 @@ paxos_server_utility(PaxosUtility *u)
 {
 	Node *stmt = u->pstmt->utilityStmt;
 	const char *name = subject_of(stmt);
+	px_usec began = name != NULL ? paxos_now_us() : 0;
 	PaxosRootView *root;
 	int64 number = 0;
 
@@ -513,15 +484,29 @@ paxos_server_utility(PaxosUtility *u)
 		paxos_utility_pass(u);
 		return;
 	}
-	if (IsA(stmt, RenameStmt))
-		refuse("RENAME", "Create a copy with TEMPLATE, and drop the original.");
-	PreventInTransactionBlock(u->context == PROCESS_UTILITY_TOPLEVEL, CreateCommandName(stmt));
 	if (IsA(stmt, CreatedbStmt))
-		create_database(u, root);
-	else if (IsA(stmt, DropdbStmt))
+	{
+		PreventInTransactionBlock(u->context == PROCESS_UTILITY_TOPLEVEL, "CREATE DATABASE");
+		create_database(u, root, began);
+		return;
+	}
+	if (paxos_is_meant_for_this_node())
+		refuse(psprintf("%s on one node", CreateCommandName(stmt)),
+			   "RESET paxos.ddl to run it on all nodes.");
+	catch_up_owner(number);
+	if (IsA(stmt, AlterDatabaseStmt))
+	{
+		if (option_named(((AlterDatabaseStmt *) stmt)->options, "tablespace") != NULL)
+			refuse("SET TABLESPACE", NULL);
+		paxos_utility_pass(u);
+		return;
+	}
+	PreventInTransactionBlock(u->context == PROCESS_UTILITY_TOPLEVEL,
+							  IsA(stmt, DropdbStmt) ? "DROP DATABASE" : "ALTER DATABASE RENAME");
+	if (IsA(stmt, DropdbStmt))
 		drop_database(u, number);
 	else
-		alter_database(u, number);
+		rename_database(u, number);
 }
 
 /* ---- functions ---- */

@@ -41,7 +41,10 @@
 #include "base/settings.h"
 #include "base/sleep.h"
 #include "base/worker.h"
+#include "roles/catalog_write.h"
+#include "roles/database_options.h"
 #include "roles/order.h"
+#include "server/rename.h"
 #include "server/root.h"
 #include "server/standing.h"
 #include "session/wait.h"
@@ -145,21 +148,6 @@ parse(const char *sql, NodeTag tag)
 	if (list_length(statements) != 1 || nodeTag(linitial_node(RawStmt, statements)->stmt) != tag)
 		elog(ERROR, "the options of the database are malformed");
 	return linitial_node(RawStmt, statements)->stmt;
-}
-
-static void
-alter(const Case *c, bool is_template, int32 connection_limit)
-{
-	Node *stmt = parse(psprintf("ALTER DATABASE %s IS_TEMPLATE %s CONNECTION LIMIT %d",
-								quote_identifier(NameStr(c->place.name)),
-								is_template ? "true" : "false", connection_limit),
-					   T_AlterDatabaseStmt);
-
-	PushActiveSnapshot(GetTransactionSnapshot());
-	(void) AlterDatabase(make_parsestate(NULL), (AlterDatabaseStmt *) stmt, true);
-	PopActiveSnapshot();
-	commit();
-	begin();
 }
 
 /* A witness gets no results, so it leaves the log to the others. */
@@ -296,7 +284,6 @@ send_privileges(int cluster, Oid database)
 static void
 tend(Case *c)
 {
-	Form_pg_database database = database_row(c->place.database);
 	PaxosShared *shared = paxos_shared_of(c->cluster);
 	PaxosStanding s;
 
@@ -305,14 +292,20 @@ tend(Case *c)
 		(void) paxos_further_prepare(c->cluster, root_view(c->row));
 		c->place.prepared = true;
 	}
+	paxos_database_options_follow(c->place.number, c->place.database);
+	commit();
+	begin();
+	if (paxos_rename_follow(c->cluster, &c->place, NameStr(c->row->name)))
+	{
+		c->memo->aligned = 0; /* the members' addresses have the name */
+		busy = true;
+		return;
+	}
 	if (c->row->state == PAXOS_LISTED_READY && !c->place.ready)
 	{
 		c->place.ready = true;
 		paxos_place_update(c->cluster, &c->place);
 	}
-	if (database->datistemplate != c->row->is_template ||
-		database->datconnlimit != c->row->connection_limit)
-		alter(c, c->row->is_template, c->row->connection_limit);
 
 	/* A node that is quarantined gives up its tables only if an administrator has decided that for the root. */
 	s = paxos_standing_in(c->cluster);
@@ -359,7 +352,8 @@ static void
 drop(const Case *c)
 {
 	if (database_row(c->place.database)->datistemplate)
-		alter(c, false, -1);
+		paxos_database_set_column(c->place.database, Anum_pg_database_datistemplate,
+								  BoolGetDatum(false));
 	paxos_workers_hold_off(c->cluster, true);
 	PG_TRY();
 	{
@@ -572,6 +566,7 @@ static void
 look_after_roles(Case *c)
 {
 	send_privileges(PAXOS_ROOT, MyDatabaseId);
+	paxos_database_options_follow(0, MyDatabaseId);
 	PushActiveSnapshot(GetTransactionSnapshot());
 	paxos_roles_drop_unneeded();
 	PopActiveSnapshot();
@@ -625,7 +620,8 @@ go_round(void)
 	busy |= now.n != listing.n || now.whole != listing.whole;
 	for (int i = 0; i < now.n && i < listing.n; i++)
 		busy |= now.rows[i].number != listing.rows[i].number ||
-				now.rows[i].state != listing.rows[i].state;
+				now.rows[i].state != listing.rows[i].state ||
+				strcmp(NameStr(now.rows[i].name), NameStr(listing.rows[i].name)) != 0;
 }
 
 void

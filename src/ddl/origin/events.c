@@ -32,6 +32,7 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "base/errand.h"
 #include "base/stand_aside.h"
 #include "base/trial.h"
 #include "ddl/origin/events.h"
@@ -145,7 +146,23 @@ call_if_due(PG_FUNCTION_ARGS)
 bool
 paxos_events_need_hook(Oid function)
 {
-	return current != NULL && current->begun && get_func_rettype(function) == EVENT_TRIGGEROID;
+	return (paxos_is_errand || (current != NULL && current->begun)) &&
+		   get_func_rettype(function) == EVENT_TRIGGEROID;
+}
+
+static Datum
+do_nothing(PG_FUNCTION_ARGS)
+{
+	PG_RETURN_NULL();
+}
+
+bool
+paxos_events_skip_call(FmgrInfo *function)
+{
+	if (!paxos_is_errand || !paxos_events_need_hook(function->fn_oid))
+		return false;
+	function->fn_addr = do_nothing;
+	return true;
 }
 
 void
