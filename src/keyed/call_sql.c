@@ -494,17 +494,28 @@ try_change(const PaxosCallOp *op, const Row *before, px_slot since, PaxosResultP
 	return true;
 }
 
-/* Returns whether the row is locked or changed.  The verbs are explained in command/command.h. */
+/* Is the result remembered at a slot of its own, even if the call changes nothing? */
 static bool
-execute_op(const PaxosCallOp *op, PaxosResultPart *part)
+gets_slot(const PaxosCall *call)
 {
+	return call->alone && !call->fcinfo->args[call->request_arg].isnull;
+}
+
+/*
+ * Returns whether the row is locked or changed.  The verbs are explained in command/command.h.  An insert locks the row
+ * that it meets only if that must stay as it is until the slot, which a busy row would never do by itself.
+ */
+static bool
+execute_op(const PaxosCall *call, PaxosResultPart *part)
+{
+	const PaxosCallOp *op = paxos_call_op(call, call->at);
 	PaxosVerb verb = op->verb;
 	bool inserts = verb == PAXOS_VERB_INSERT || verb == PAXOS_VERB_INSERT_NEW;
 
 	for (;;)
 	{
 		px_slot since = paxos_unlocked_since();
-		Row row = verb == PAXOS_VERB_INSERT_NEW ? (Row){0} : look(op, !inserts);
+		Row row = verb == PAXOS_VERB_INSERT_NEW ? (Row){0} : look(op, !inserts || gets_slot(call));
 		bool done = true;
 
 		CHECK_FOR_INTERRUPTS();
@@ -583,7 +594,7 @@ execute_all(PaxosCall *call)
 
 		if (op->verb == PAXOS_VERB_HOLDS)
 			guard.applied = paxos_fence_add(op->token);
-		else if (!execute_op(op, &guard))
+		else if (!execute_op(call, &guard))
 			unlocked = lappend(unlocked, op);
 		result->applied = guard.applied;
 	}
@@ -597,7 +608,7 @@ execute_all(PaxosCall *call)
 	{
 		PaxosCallOp *op = paxos_call_op(call, call->at);
 
-		if (!execute_op(op, &result->parts[result->n_parts++]) && op->key.n > 0)
+		if (!execute_op(call, &result->parts[result->n_parts++]) && op->key.n > 0)
 			unlocked = lappend(unlocked, op);
 	}
 	call->at = -1;
@@ -619,17 +630,18 @@ has_written(const PaxosCall *call)
 
 /*
  * A single operation takes effect when it looks at its row, unless its snapshot is older than the call, or its result is
- * remembered at a slot.  In a transaction block, a call that has written nothing is a read like any other.
+ * remembered at a slot.  In a transaction block, a call that has written nothing is a read like any other.  The attempts of a
+ * call that stands alone are subtransactions, which PostgreSQL counts as blocks.
  */
 static void
 keep_unlocked(const PaxosCall *call, const List *unlocked, px_slot since)
 {
 	bool has_changed = has_written(call);
-	bool is_single = list_length(call->ops) == 1 && !IsolationUsesXactSnapshot() &&
-					 (!call->alone || call->fcinfo->args[call->request_arg].isnull);
+	bool is_single =
+		list_length(call->ops) == 1 && !IsolationUsesXactSnapshot() && !gets_slot(call);
 	ListCell *lc;
 
-	if (is_single || (!has_changed && IsTransactionBlock()))
+	if (is_single || (!has_changed && !call->alone && IsTransactionBlock()))
 		return;
 	foreach (lc, unlocked)
 	{

@@ -199,6 +199,22 @@ for my $locks (qw(cluster local))
 	like(join('; ', keys %answers), qr/^t\|[^;]*"balance": 40, "changes": 1\}$/, "six tries at once with $locks locks have one effect, and one result");
 }
 
+# The policy holds up a call that has read its row, and may not lock it.
+$n1->sql(<<'SQL');
+CREATE TABLE gated (id int PRIMARY KEY, n int) USING paxos;
+INSERT INTO gated VALUES (1, 1);
+ALTER TABLE gated ENABLE ROW LEVEL SECURITY;
+CREATE POLICY gate ON gated USING (pg_advisory_xact_lock_shared(id)::text = '');
+GRANT SELECT, INSERT ON gated TO bob;
+SQL
+my $late = $n1->session(user => 'bob');
+$s1->query('SELECT pg_advisory_lock(1)');
+$late->ask(q{SELECT applied, current->'n' FROM paxos_insert_if_not_exists('gated', '{"id": 1}', } . request(19) . ')');
+$n1->poll_sql("SELECT paxos_is_blocked($late->{pid})");
+$n2->sql('UPDATE gated SET n = 2');
+$s1->query('SELECT pg_advisory_unlock(1)');
+is($late->answer, 'f|2', 'a call that changes nothing shows the row as it is at its slot');
+
 my $overdraw = q{SELECT paxos_update_if('account', '{"id": 8}', '{"balance -=": 150}', '{}', } . request(20) . ')';
 $n1->fails($overdraw, '23514', qr/balance/, 'a call fails');
 $n1->sql('UPDATE account SET balance = 200 WHERE id = 8');

@@ -61,6 +61,6 @@ cmp_ok($c->await_followers->sql('SELECT sum(changes) FROM torture_account'), '>'
 local $ENV{PAXOS_BINDIR} = $PaxosCluster::BINDIR;
 open my $verify, '-|', $^X, "$torture/verify", '--dir', $dir, '--hist', "$history/build/hist", '--patience', 60, "$dir/history" or BAIL_OUT("verify: $!");
 my @said = <$verify>;
-ok(close $verify, 'the history is linearizable, and all nodes agree with it') or diag(@said);
+ok(close $verify, 'the history is linearizable, and all nodes agree with it') or diag(grep { !/^ok / } @said);
 
 done_testing;
