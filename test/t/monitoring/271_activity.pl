@@ -5,7 +5,8 @@ use warnings;
 use PaxosCluster;
 use Test::More;
 
-my $c = PaxosCluster->new(nodes => 3, conf => "paxos.yield_timeout = '60s'");
+# Under a lease, a read would not wait for a leader that has only just failed.
+my $c = PaxosCluster->new(nodes => 3, conf => "paxos.yield_timeout = '60s'\npaxos.lease_reads = off");
 my $leader = $c->await_followers;
 my ($n, $other) = grep { $_ != $leader } $c->nodes;
 $n->sql("CREATE TABLE t (id int PRIMARY KEY, v int) USING paxos; CREATE ROLE anybody LOGIN; CREATE ROLE watcher LOGIN IN ROLE pg_monitor");
@@ -59,8 +60,7 @@ $n->held_back(sub {
 over('both have been applied');
 $s->answer;
 
-# A transaction has its turn, for half of paxos.yield_timeout, and takes none: its session stands still.  A linearizable
-# UPDATE would wait for the learner whenever a lease is renewed meanwhile.
+# A transaction has its turn, for half of paxos.yield_timeout, and takes none: its session stands still.
 $s->query('SET paxos.read_consistency = local');
 $n->held_back(sub {
 	$s->query($_) for 'BEGIN', 'UPDATE t SET v = v + 1 WHERE id > 8';
