@@ -313,8 +313,9 @@ check_domains(void)
 void
 paxos_user_code_check_function(Oid function)
 {
-	if (paxos_user_code_is_refused(function) &&
-		(function < FirstNormalObjectId || paxos_object_id(ProcedureRelationId, function) == 0))
+	if (function < FirstNormalObjectId ? is_limited() && paxos_user_code_is_refused(function)
+									   : paxos_user_code_is_refused(function) &&
+											 paxos_object_id(ProcedureRelationId, function) == 0)
 		check_call(function, false);
 	paxos_index_function_check_call(function);
 	check_domains();

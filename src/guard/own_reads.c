@@ -104,10 +104,12 @@ paxos_own_reads_permitted(List *permissions, bool report)
 	foreach (lc, permissions)
 	{
 		const PaxosPermission *p = lfirst(lc);
-		Oid role = OidIsValid(p->checkAsUser) ? p->checkAsUser : GetUserId();
+		Oid role;
 
-		if ((p->requiredPerms & ACL_SELECT) == 0 || !is_protected(p->relid) ||
-			paxos_role_reads_everything(role) || PaxosOwnsRelation(p->relid, role))
+		if ((p->requiredPerms & ACL_SELECT) == 0 || !is_protected(p->relid))
+			continue;
+		role = OidIsValid(p->checkAsUser) ? p->checkAsUser : GetUserId();
+		if (paxos_role_reads_everything(role) || PaxosOwnsRelation(p->relid, role))
 			continue;
 		if (!report)
 			return false;

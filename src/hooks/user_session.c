@@ -46,7 +46,8 @@ dumps_base_backup(void)
 	static bool warned = false;
 	bool restored;
 
-	if (strcmp(paxos_client_application(), "pg_dump") != 0)
+	if (!*(volatile bool *) &paxos_shared->from_base_backup ||
+		strcmp(paxos_client_application(), "pg_dump") != 0)
 		return false;
 	LWLockAcquire(paxos_identity_lock, LW_SHARED);
 	restored = paxos_shared->membership == PAXOS_FENCED && paxos_shared->from_base_backup;

@@ -161,7 +161,10 @@ paxos_large_object_before_commit(void)
 	ResourceOwner caller = CurrentResourceOwner;
 
 	if (indexes[0].rel == NULL)
+	{
 		reject_unseen_writes();
+		return;
+	}
 	CurrentResourceOwner = TopTransactionResourceOwner;
 	for (int i = 0; i < lengthof(indexes); i++)
 	{

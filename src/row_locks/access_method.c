@@ -389,9 +389,9 @@ await_value(IndexFetchTableData *fetch, ItemPointer tid)
  * wait here.  If the row is gone afterwards, it inserts.  A B-tree looks for duplicates in the same way, but it
  * holds a buffer lock and so cannot be interrupted; the insertion has waited before in that case.
  */
-static bool
-index_fetch_tuple(IndexFetchTableData *scan, ItemPointer tid, Snapshot snapshot,
-				  TupleTableSlot *row, bool *call_again, bool *all_dead)
+static pg_noinline bool
+fetch_for_check(IndexFetchTableData *scan, ItemPointer tid, Snapshot snapshot, TupleTableSlot *row,
+				bool *call_again, bool *all_dead)
 {
 	ItemPointerData from = *tid;
 	bool continues = *call_again;
@@ -408,6 +408,15 @@ index_fetch_tuple(IndexFetchTableData *scan, ItemPointer tid, Snapshot snapshot,
 	*tid = from;
 	*call_again = false;
 	return heap->index_fetch_tuple(scan, tid, snapshot, row, call_again, all_dead);
+}
+
+static bool
+index_fetch_tuple(IndexFetchTableData *scan, ItemPointer tid, Snapshot snapshot,
+				  TupleTableSlot *row, bool *call_again, bool *all_dead)
+{
+	if (likely(snapshot->snapshot_type == SNAPSHOT_MVCC))
+		return heap->index_fetch_tuple(scan, tid, snapshot, row, call_again, all_dead);
+	return fetch_for_check(scan, tid, snapshot, row, call_again, all_dead);
 }
 
 /*
