@@ -175,6 +175,53 @@ relation_info(PlannerInfo *root, Oid relid, bool is_parent, RelOptInfo *rel)
 
 /* ---- executor ---- */
 
+/* Most queries.  A plan that calls a function which may write has an item for that (writeset/calls.c). */
+static inline bool
+only_reads(const QueryDesc *query)
+{
+	const PlannedStmt *stmt = query->plannedstmt;
+
+	return stmt->commandType == CMD_SELECT && !stmt->hasModifyingCTE && stmt->rowMarks == NIL &&
+		   stmt->invalItems == NIL;
+}
+
+/* A name of its own, because a run needs it in any case. */
+static void
+read_finish(PaxosExecutorCall *e)
+{
+	paxos_read_within(e);
+}
+
+/* The chains of such a query lack these, which would only pass the call on.  It has no triggers to fire when it finishes. */
+static PaxosExecutorHandler *const not_for_reads[] = {
+	paxos_own_access_start,
+	paxos_keyed_choose_plan,
+	paxos_script_start,
+	paxos_fixed_statement_start,
+	paxos_repeat_run,
+	paxos_alone_finish,
+	read_finish,
+	paxos_cancel_finish,
+	paxos_foreign_finish,
+};
+
+static void
+shorten_for_reads(PaxosExecutorHandler **shorter, PaxosExecutorHandler *const *chain, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+	{
+		bool is_needed = true;
+
+		for (size_t j = 0; j < lengthof(not_for_reads); j++)
+			is_needed &= chain[i] != not_for_reads[j];
+		if (is_needed)
+			*shorter++ = chain[i];
+	}
+}
+
+#define CHAIN_FOR(chain, query) (only_reads(query) ? chain##_of_reads : (chain))
+#define SHORTEN(chain) shorten_for_reads(chain##_of_reads, chain, lengthof(chain))
+
 static void
 start_behind(PaxosExecutorCall *e)
 {
@@ -195,12 +242,13 @@ static PaxosExecutorHandler *const start_chain[] = {
 	paxos_sequence_calls_start,
 	start_behind,
 };
+static PaxosExecutorHandler *start_chain_of_reads[lengthof(start_chain)];
 
 static void
 start(QueryDesc *query, int flags)
 {
 	before_handlers();
-	paxos_executor_pass(&(PaxosExecutorCall){start_chain, query, .flags = flags});
+	paxos_executor_pass(&(PaxosExecutorCall){CHAIN_FOR(start_chain, query), query, .flags = flags});
 }
 
 static void
@@ -215,11 +263,12 @@ static PaxosExecutorHandler *const run_chain[] = {
 	paxos_repeat_run, /* may run other queries in its place, which pass the whole chain */
 	run_behind,
 };
+static PaxosExecutorHandler *run_chain_of_reads[lengthof(run_chain)];
 
 static void
 run(PAXOS_RUN_ARGUMENTS)
 {
-	paxos_executor_pass(&(PaxosExecutorCall){run_chain, PAXOS_RUN_PASSED});
+	paxos_executor_pass(&(PaxosExecutorCall){CHAIN_FOR(run_chain, query), PAXOS_RUN_PASSED});
 }
 
 static void
@@ -229,15 +278,16 @@ finish_behind(PaxosExecutorCall *e)
 }
 
 static PaxosExecutorHandler *const finish_chain[] = {
-	paxos_cascade_finish, paxos_alone_finish,  paxos_read_within,
+	paxos_cascade_finish, paxos_alone_finish,  read_finish,
 	paxos_cancel_finish,  paxos_repeat_finish, /* the rest does not see a query that has not run */
 	paxos_foreign_finish, finish_behind,
 };
+static PaxosExecutorHandler *finish_chain_of_reads[lengthof(finish_chain)];
 
 static void
 finish(QueryDesc *query)
 {
-	paxos_executor_pass(&(PaxosExecutorCall){finish_chain, query});
+	paxos_executor_pass(&(PaxosExecutorCall){CHAIN_FOR(finish_chain, query), query});
 }
 
 static bool
@@ -505,6 +555,9 @@ paxos_chains_install(void (*request)(void), void (*startup)(void))
 	request_own_shmem = request;
 	lay_out_own_shmem = startup;
 	paxos_repeat_start = start_unaudited;
+	SHORTEN(start_chain);
+	SHORTEN(run_chain);
+	SHORTEN(finish_chain);
 
 	SET_HOOK(post_parse_analyze_hook, analyze, NULL);
 	SET_HOOK(planner_hook, plan, standard_planner);
