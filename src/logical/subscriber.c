@@ -224,7 +224,7 @@ note_sequences(Oid relid)
 
 		RelationClose(sequence);
 		if (is_new && paxos_ordered_any())
-			paxos_ordered_truncated(lfirst_oid(lc));
+			paxos_ordered_repositioned(lfirst_oid(lc));
 		restarted |= is_new;
 	}
 	return restarted;

@@ -283,7 +283,7 @@ note_restarts(const List *tables)
 
 			SET_LOCKTAG_RELATION(tag, MyDatabaseId, lfirst_oid(ls));
 			if (PaxosLockHeldByMe(&tag, AccessExclusiveLock))
-				paxos_ordered_truncated(lfirst_oid(ls));
+				paxos_ordered_repositioned(lfirst_oid(ls));
 		}
 	}
 }

@@ -581,10 +581,13 @@ set_position(Entry *entry, px_sequence_position position)
 	px_call call = {.kind = PX_CALL_SETVAL, .position = position};
 	const px_sequence_options *options = &entry->sequence.state.options;
 
-	if (entry->sequence.restarted_here)
+	/* ALTER SEQUENCE has given it a new file, so a rollback undoes this, as in PostgreSQL. */
+	if (entry->sequence.altered_here && !paxos_applying)
 	{
 		(void) DirectFunctionCall3(setval3_oid, ObjectIdGetDatum(entry->relid),
 								   Int64GetDatum(position.value), BoolGetDatum(position.called));
+		if (!entry->sequence.restarted_here)
+			paxos_ordered_repositioned(entry->relid);
 		return true;
 	}
 	check_privilege(entry->relid, ACL_UPDATE);

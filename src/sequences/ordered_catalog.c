@@ -102,7 +102,7 @@ static Oid any_catalog = InvalidOid;
 
 /* Lists of OIDs in TopTransactionContext, if 'noted_in' is the current transaction. */
 static List *restarted = NIL;
-static List *truncated = NIL;
+static List *repositioned = NIL;
 static LocalTransactionId noted_in = InvalidLocalTransactionId;
 
 /* ------------------------------------------------------------------
@@ -441,7 +441,7 @@ note(List **list, Oid relid)
 	MemoryContext old = MemoryContextSwitchTo(TopTransactionContext);
 
 	if (noted_in != PaxosMyTransaction())
-		restarted = truncated = NIL;
+		restarted = repositioned = NIL;
 	noted_in = PaxosMyTransaction();
 	*list = list_append_unique_oid(*list, relid);
 	MemoryContextSwitchTo(old);
@@ -572,13 +572,13 @@ paxos_ordered_end(Oid relid)
 
 /* The version stays, because other nodes learn of the restart only from the published position. */
 void
-paxos_ordered_truncated(Oid relid)
+paxos_ordered_repositioned(Oid relid)
 {
 	PaxosOrdered sequence;
 
 	if (!paxos_ordered_find(relid, &sequence))
 		return;
-	note(&truncated, relid);
+	note(&repositioned, relid);
 	store_restarted(&sequence);
 }
 
@@ -598,7 +598,7 @@ paxos_ordered_to_publish(void)
 		if (!paxos_ordered_find(lfirst_oid(lc), sequence) || !sequence->restarted_here)
 			continue;
 		position = paxos_sequence_position(sequence->relid);
-		if (list_member_oid(truncated, sequence->relid) ||
+		if (list_member_oid(repositioned, sequence->relid) ||
 			position.value != sequence->state.start.value ||
 			position.called != sequence->state.start.called)
 			sequences = lappend(sequences, sequence);

@@ -57,8 +57,8 @@ extern void paxos_ordered_move(Oid from, Oid to);
 /* It is ordered no more, and its relation stands after all numbers that may have been handed out. */
 extern void paxos_ordered_end(Oid relid);
 
-/* TRUNCATE has reset its relation in this transaction. */
-extern void paxos_ordered_truncated(Oid relid);
+/* TRUNCATE or setval() has set the position, in a file of the sequence that only this transaction has. */
+extern void paxos_ordered_repositioned(Oid relid);
 
 /*
  * The sequences that this transaction has restarted, where other nodes would not arrive at the position

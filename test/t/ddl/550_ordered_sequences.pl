@@ -197,6 +197,10 @@ __DATA__
 2 BEGIN; ALTER SEQUENCE own INCREMENT 10 RESTART 4; SELECT nextval('own'), nextval('own'); COMMIT
 3 CREATE SEQUENCE bounded
 3 BEGIN; ALTER SEQUENCE bounded MAXVALUE 2; SELECT nextval('bounded'), nextval('bounded'); SELECT nextval('bounded'); ROLLBACK
+1 BEGIN; ALTER SEQUENCE own MAXVALUE 1000; SELECT setval('own', 700), nextval('own'); ROLLBACK
+3 SELECT nextval('own')
+1 BEGIN; ALTER SEQUENCE own INCREMENT 3; SELECT setval('own', 30), nextval('own'); COMMIT
+2 SELECT nextval('own')
 -- restarts
 2 ALTER SEQUENCE s RESTART WITH 500
 3 SELECT nextval('s')
