@@ -12,7 +12,10 @@
 
 #include "access/table.h"
 #include "access/xact.h"
+#include "catalog/heap.h"
+#include "catalog/namespace.h"
 #include "catalog/pg_authid.h"
+#include "catalog/pg_inherits.h"
 #include "catalog/pg_trigger.h"
 #include "commands/dbcommands.h"
 #include "commands/extension.h"
@@ -108,7 +111,8 @@ is_skipped_action(const Trigger *trigger, CmdType command)
 	if (trigger->tgenabled != TRIGGER_FIRES_ON_ORIGIN ||
 		(command == CMD_INSERT && !TRIGGER_FOR_INSERT(trigger->tgtype)) ||
 		(command == CMD_UPDATE && !TRIGGER_FOR_UPDATE(trigger->tgtype)) ||
-		(command == CMD_DELETE && !TRIGGER_FOR_DELETE(trigger->tgtype)))
+		(command == CMD_DELETE && !TRIGGER_FOR_DELETE(trigger->tgtype)) ||
+		(command == CMD_UTILITY && !TRIGGER_FOR_TRUNCATE(trigger->tgtype)))
 		return false;
 	return !trigger->tgisinternal ||
 		   (RI_FKey_trigger_type(trigger->tgfoid) == RI_TRIGGER_PK &&
@@ -117,7 +121,7 @@ is_skipped_action(const Trigger *trigger, CmdType command)
 			trigger->tgfoid != F_RI_FKEY_RESTRICT_DEL && trigger->tgfoid != F_RI_FKEY_RESTRICT_UPD);
 }
 
-/* CMD_UNKNOWN stands for any change. */
+/* CMD_UTILITY stands for TRUNCATE, and CMD_UNKNOWN for any change. */
 static void
 refuse_skipped_actions(Oid relid, CmdType command)
 {
@@ -143,6 +147,12 @@ refuse_skipped_actions(Oid relid, CmdType command)
 	table_close(rel, AccessShareLock);
 }
 
+static bool
+would_skip_actions(void)
+{
+	return running && without_triggers && paxos_binding_in_step;
+}
+
 void
 paxos_script_start(PaxosExecutorCall *e)
 {
@@ -150,7 +160,7 @@ paxos_script_start(PaxosExecutorCall *e)
 	const ModifyTable *modify = (const ModifyTable *) stmt->planTree;
 	ListCell *lc;
 
-	foreach (lc, running && without_triggers && paxos_binding_in_step ? stmt->resultRelations : NIL)
+	foreach (lc, would_skip_actions() ? stmt->resultRelations : NIL)
 	{
 		bool is_simple = IsA(modify, ModifyTable) && !stmt->hasModifyingCTE &&
 						 modify->onConflictAction != ONCONFLICT_UPDATE;
@@ -159,6 +169,41 @@ paxos_script_start(PaxosExecutorCall *e)
 							   is_simple ? modify->operation : CMD_UNKNOWN);
 	}
 	paxos_executor_pass(e);
+}
+
+/* With its children.  PostgreSQL reports a name that is wrong. */
+static List *
+tables_named(const RangeVar *name)
+{
+	Oid relid = RangeVarGetRelid(name, AccessShareLock, true);
+
+	if (!OidIsValid(relid))
+		return NIL;
+	return name->inh ? find_all_inheritors(relid, AccessShareLock, NULL) : list_make1_oid(relid);
+}
+
+/* These two change rows without the executor. */
+static void
+check_utility(const Node *stmt)
+{
+	List *tables = NIL;
+	ListCell *lc;
+
+	if (IsA(stmt, CopyStmt) && ((const CopyStmt *) stmt)->is_from)
+		tables = tables_named(((const CopyStmt *) stmt)->relation);
+	else if (IsA(stmt, TruncateStmt))
+	{
+		foreach (lc, ((const TruncateStmt *) stmt)->relations)
+			tables = list_concat(tables, tables_named(lfirst(lc)));
+		for (List *more = tables;
+			 more != NIL && ((const TruncateStmt *) stmt)->behavior == DROP_CASCADE;)
+		{
+			more = heap_truncate_find_FKs(tables);
+			tables = list_concat(tables, more);
+		}
+	}
+	foreach (lc, tables)
+		refuse_skipped_actions(lfirst_oid(lc), IsA(stmt, CopyStmt) ? CMD_INSERT : CMD_UTILITY);
 }
 
 /* A learner's default has no user's schemas, so the rest of the script would miss the extensions that it requires. */
@@ -185,6 +230,8 @@ paxos_script_skips(const PaxosUtility *u)
 
 	if (!running || !creating_extension)
 		return false;
+	if (would_skip_actions())
+		check_utility(stmt);
 	if (paxos_applying)
 		return stores || extends_default_path(stmt);
 	if (!(stores || (IsA(stmt, VariableSetStmt) && !((VariableSetStmt *) stmt)->is_local)))

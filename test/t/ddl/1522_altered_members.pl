@@ -33,6 +33,8 @@ my %scripts = (
 		CREATE TRIGGER stamp BEFORE INSERT ON stamped FOR EACH ROW EXECUTE FUNCTION stamp(); INSERT INTO stamped VALUES (1)},
 	cascaded => 'ALTER TABLE cascaded ADD up int REFERENCES cascaded ON DELETE CASCADE;'
 	  . 'INSERT INTO cascaded VALUES (1, NULL), (2, NULL), (3, 1); DELETE FROM cascaded WHERE id = 1',
+	emptied => q{CREATE TABLE below (id int PRIMARY KEY REFERENCES emptied); CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
+		CREATE TRIGGER note AFTER TRUNCATE ON below EXECUTE FUNCTION note(); TRUNCATE emptied CASCADE},
 	ruled => 'CREATE RULE skip AS ON DELETE TO ruled DO INSTEAD NOTHING; DELETE FROM ruled',
 	checked => 'ALTER TABLE checked ADD up int REFERENCES checked; INSERT INTO checked VALUES (1), (2); DELETE FROM checked WHERE id = 1');
 install_files($build, "$_.control" => "default_version = '1'\n", "$_--1.sql" => "CREATE TABLE $_ (id int PRIMARY KEY); $scripts{$_};") for keys %scripts;
@@ -47,7 +49,7 @@ $n1->sql($_) for 'CREATE ROLE app LOGIN', 'CREATE EXTENSION kit',
 
 # ---- triggers in a script, beside the event trigger of kit ----
 
-$n1->fails("CREATE EXTENSION $_", '0A000', qr/would not act/, "a script does not skip its triggers: $_") for qw(stamped cascaded ruled);
+$n1->fails("CREATE EXTENSION $_", '0A000', qr/would not act/, "a script does not skip its triggers: $_") for qw(stamped cascaded emptied ruled);
 $n1->sql('CREATE EXTENSION checked');
 $n1->sql('BEGIN; ALTER EVENT TRIGGER watch DISABLE; CREATE EXTENSION stamped; CREATE EXTENSION cascaded; ALTER EVENT TRIGGER watch ENABLE; COMMIT');
 is($n2->sql_after_barrier('SELECT s.id, a.id, b.id FROM stamped s, cascaded a, checked b'), '2|2|2', 'they act while it is disabled');
