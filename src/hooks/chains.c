@@ -410,6 +410,7 @@ static PaxosAccessHandler *const access_chain[] = {
 	paxos_withheld_access,     paxos_sequence_calls_access,  paxos_dependents_access,
 	paxos_own_tables_access,   paxos_unplanned_calls_access, paxos_logical_target_access,
 	paxos_large_object_access, paxos_other_database_access,  paxos_analyze_access,
+	paxos_slot_names_access,
 };
 
 /* Then these, if an object is created, altered or dropped. */

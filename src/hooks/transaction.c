@@ -47,6 +47,7 @@
 #include "indexes/reindex.h"
 #include "large_objects/watch.h"
 #include "leases/advisory.h"
+#include "logical/slot_names.h"
 #include "logical/subscriber.h"
 #include "net/connection.h"
 #include "notify/capture.h"
@@ -88,6 +89,7 @@ check_transaction(bool prepares)
 	paxos_login_before_commit();
 
 	paxos_large_object_before_commit();
+	paxos_slot_names_before_commit();
 	paxos_other_database_before_commit(prepares);
 }
 

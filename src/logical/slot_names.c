@@ -7,12 +7,13 @@
  *
  * PostgreSQL has no hook for a new slot, but each has to decode a record of running transactions before it becomes persistent.
  * An error there drops it, in a walsender as in a function.  That process must neither write nor take a snapshot, so it sends an errand.
+ * A copy decodes nothing, and is claimed when its transaction commits.
  *
  * Each node writes only its own entries, and looks for those of the others afterwards.  So of two concurrent claims, at least the later
  * one fails.  An entry can outlive its slot, and therefore counts only if its node does not deny it.  Nothing tells of a slot that is
- * dropped or copied, or is older than this node's membership, so the notifier compares the entries with the slots every few seconds.
+ * dropped, or is older than this node's membership, so the notifier compares the entries with the slots every few seconds.
  *
- * State: the slot that this process has claimed last, and when the notifier looks again.
+ * State: the slot that this process has claimed last, those that were there before it made a copy, and when the notifier looks again.
  */
 #include "postgres.h"
 
@@ -24,17 +25,21 @@
 #include "postmaster/bgworker.h"
 #include "replication/slot.h"
 #include "storage/lmgr.h"
+#include "storage/proc.h"
 #include "tcop/tcopprot.h"
+#include "utils/fmgroids.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
 #include "acceptor/configuration.h"
 #include "base/clusters.h"
+#include "base/compat.h"
 #include "base/errand.h"
 #include "base/error.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "base/subtransaction.h"
 #include "base/version.h"
 #include "base/worker.h"
 #include "logical/progress.h"
@@ -231,6 +236,17 @@ claim(const void *name)
 	return NULL;
 }
 
+static void
+send_claim(void *name)
+{
+	for (int cluster = 0; cluster < PaxosAllClusters(); cluster++)
+	{
+		if (paxos_shared_of(cluster)->database_oid == MyDatabaseId &&
+			paxos_takes_part(paxos_shared_of(cluster)->membership))
+			(void) paxos_errand(cluster, MyDatabaseId, claim, name, strlen(name) + 1);
+	}
+}
+
 void
 paxos_slot_name_claim(void)
 {
@@ -240,11 +256,47 @@ paxos_slot_name_claim(void)
 	if (slot == NULL || slot->data.persistency != RS_EPHEMERAL || !needs_entry(slot) ||
 		slot->data.restart_lsn == claimed_at || RecoveryInProgress())
 		return;
-	for (int cluster = 0; cluster < PaxosAllClusters(); cluster++)
-	{
-		if (paxos_shared_of(cluster)->database_oid == MyDatabaseId &&
-			paxos_takes_part(paxos_shared_of(cluster)->membership))
-			(void) paxos_errand(cluster, MyDatabaseId, claim, &slot->data.name, sizeof(NameData));
-	}
+	send_claim(NameStr(MyReplicationSlot->data.name));
 	claimed_at = slot->data.restart_lsn;
+}
+
+/* ---- a copy ---- */
+
+/* In TopTransactionContext, if 'copies_in' is the current transaction. */
+static List *before_copies = NIL;
+static LocalTransactionId copies_in = InvalidLocalTransactionId;
+
+void
+paxos_slot_names_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+{
+	MemoryContext caller;
+
+	if (access != OAT_FUNCTION_EXECUTE ||
+		(object_id != F_PG_COPY_LOGICAL_REPLICATION_SLOT_NAME_NAME &&
+		 object_id != F_PG_COPY_LOGICAL_REPLICATION_SLOT_NAME_NAME_BOOL &&
+		 object_id != F_PG_COPY_LOGICAL_REPLICATION_SLOT_NAME_NAME_BOOL_NAME) ||
+		copies_in == PaxosMyTransaction() || RecoveryInProgress())
+		return;
+	caller = MemoryContextSwitchTo(TopTransactionContext);
+	before_copies = own_slots();
+	copies_in = PaxosMyTransaction();
+	MemoryContextSwitchTo(caller);
+}
+
+void
+paxos_slot_names_before_commit(void)
+{
+	ListCell *lc;
+
+	if (likely(copies_in != PaxosMyTransaction()))
+		return;
+	foreach (lc, list_difference(own_slots(), before_copies))
+	{
+		ErrorData *error = paxos_intercept_error(send_claim, strVal(lfirst(lc)));
+
+		if (error == NULL)
+			continue;
+		ReplicationSlotDrop(strVal(lfirst(lc)), true);
+		ReThrowError(error);
+	}
 }

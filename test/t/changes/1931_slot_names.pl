@@ -35,8 +35,11 @@ $create{sql}->($n3, 'moved');
 $n3->sql(q{SELECT pg_drop_replication_slot('moved')});
 is($create{sql}->($n2, 'moved')->{err}, '', 'the name of a dropped slot is free at once');
 
+$n2->fails(q{SELECT pg_copy_logical_replication_slot('moved', 'by_sql')}, '55000', qr/exists on member "node3"/, 'a copy cannot take a name either');
+is($n2->sql($slots), 1, '... and does not stay');
+
 $create{sql}->($n3, 'dropped');
-$n3->sql(q{SELECT pg_drop_replication_slot('dropped'); SELECT pg_copy_logical_replication_slot('by_sql', 'copied')});
+$n3->sql(q{SELECT pg_drop_replication_slot('dropped'); BEGIN; SELECT pg_copy_logical_replication_slot('by_sql', 'copied'); ROLLBACK});
 $n1->poll_sql(recorded('copied'), 1);
 $n1->poll_sql(recorded('dropped'), 0);
 
