@@ -9,7 +9,7 @@
  * WHEN conditions of triggers, defaults and conditions in COPY and ALTER TABLE, operators, and the
  * fast-path interface.  The executor reports each function that it is about to use, so these are
  * at least detected.  An advisory lock is refused, since two sessions could hold it.  The other
- * functions act on this node, with a warning.
+ * functions act on this node, which a session of a replicated database has to ask for.  So does pg_import_system_collations().
  *
  * No state.
  */
@@ -174,15 +174,11 @@ paxos_unplanned_calls_utility(PaxosUtility *u)
  * ------------------------------------------------------------------
  */
 
-static void
-check_builtin(Oid function)
+static pg_noinline void
+check_builtin(Oid function, bool locks)
 {
-	bool locks = paxos_advisory_acquires(function);
 	bool emits = function == PAXOS_EMIT_TEXT_MESSAGE || function == PAXOS_EMIT_BYTEA_MESSAGE;
 
-	if (!locks && !emits && function != F_SETVAL_REGCLASS_INT8 &&
-		function != F_SETVAL_REGCLASS_INT8_BOOL && function != F_PG_NOTIFY)
-		return;
 	if (paxos_builtin_is_replaced() || !paxos_calls_are_replaced() ||
 		(paxos_trying && !paxos_trial_is_evaluating()) ||
 		!(locks ? paxos_advisory_is_cluster_wide()
@@ -213,6 +209,25 @@ void
 paxos_unplanned_calls_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id,
 							 void *arg)
 {
-	if (access == OAT_FUNCTION_EXECUTE)
-		check_builtin(object_id);
+	if (access != OAT_FUNCTION_EXECUTE)
+		return;
+	switch (object_id)
+	{
+		case F_PG_IMPORT_SYSTEM_COLLATIONS:
+			if (paxos_expects_all_nodes())
+				paxos_refuse_one_node("pg_import_system_collations()",
+									  "Each node has its own locales.");
+			break;
+		case F_SETVAL_REGCLASS_INT8:
+		case F_SETVAL_REGCLASS_INT8_BOOL:
+		case F_PG_NOTIFY:
+		case PAXOS_EMIT_TEXT_MESSAGE:
+		case PAXOS_EMIT_BYTEA_MESSAGE:
+			check_builtin(object_id, false);
+			break;
+		default:
+			if (paxos_advisory_acquires(object_id))
+				check_builtin(object_id, true);
+			break;
+	}
 }

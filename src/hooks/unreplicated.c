@@ -91,7 +91,7 @@ other_extension(const char *name)
 static bool
 changes_comment_on_extension(const CommentStmt *stmt)
 {
-	Oid extension = other_extension(strVal(stmt->object));
+	Oid extension = get_extension_oid(strVal(stmt->object), true);
 	char *old = GetComment(extension, ExtensionRelationId, 0);
 
 	return OidIsValid(extension) &&

@@ -941,7 +941,8 @@ paxos_ddl_ask_collations(List *collations)
 			"SELECT min(format('collation \"%s\" does not exist', c)) FROM unnest($4::text[]) c"
 			" WHERE to_regcollation(format('pg_catalog.%I', c)) IS NULL",
 			names_as_text(names),
-			"Install the locale on that node, and call pg_import_system_collations('pg_catalog') there.");
+			"Install the locale on that node.  There, SET paxos.ddl = tables, and call "
+			"pg_import_system_collations('pg_catalog').");
 }
 
 /*
