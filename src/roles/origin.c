@@ -206,8 +206,7 @@ entitle_admin_of(Statement *s, Oid group)
 static void
 notice_local(Statement *s, Oid role, const char *name)
 {
-	if (role != BOOTSTRAP_SUPERUSERID && !paxos_roles_tried &&
-		!(paxos_restoring() && paxos_role_is_reserved(role)))
+	if (!paxos_roles_tried && !(paxos_restoring() && paxos_role_is_reserved(role)))
 		paxos_refuse_one_node(CreateCommandName(s->u->pstmt->utilityStmt),
 							  psprintf("Role \"%s\" is not replicated.", name));
 	paxos_note_one_node();

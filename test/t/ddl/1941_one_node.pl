@@ -30,7 +30,8 @@ needs_request($_)
   'DROP VIEW information_schema.check_constraints', q{COMMENT ON TYPE account IS 'its row'},
   'ALTER TEXT SEARCH CONFIGURATION french ALTER MAPPING FOR asciiword WITH simple', 'ALTER FUNCTION initcap(text) COST 50',
   q{UPDATE pg_authid SET rolconnlimit = 7 WHERE rolname = 'clerk'}, 'REVOKE USAGE ON TYPE account FROM PUBLIC',
-  'ALTER DATABASE postgres CONNECTION LIMIT 150', 'GRANT SELECT ON here TO clerk', 'ALTER ROLE node CONNECTION LIMIT 50', 'DROP ROLE mine';
+  'ALTER DATABASE postgres CONNECTION LIMIT 150', 'GRANT SELECT ON here TO clerk', 'ALTER ROLE node CONNECTION LIMIT 50', 'DROP ROLE mine',
+  q{COMMENT ON EXTENSION paxos_ext IS 'ours'}, q{SELECT pg_import_system_collations('pg_catalog')}, 'GRANT pg_monitor TO postgres';
 $node->fails("SET default_tablespace = fast; $_", '0A000', qr/default_tablespace/, "default_tablespace in $_")
   for 'CREATE INDEX ON account (id)', 'ALTER TABLE account ADD UNIQUE (id)', 'CREATE TABLE copied AS SELECT 1';
 $node->fails('ALTER TABLE ALL IN TABLESPACE pg_default SET TABLESPACE fast', '0A000', qr/consensus table/, 'moving all tables');
