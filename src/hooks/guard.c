@@ -557,6 +557,8 @@ paxos_guard_utility(PaxosUtility *u)
 			drop_own_extension(u);
 		return;
 	}
+	if (paxos_restore_repeats_comment(parse))
+		return;
 
 	/* Maintenance runs users' functions, whose statements get none of its exemptions. */
 	PAXOS_WITH_FLAG(paxos_local_statement, false, paxos_events_around(u, route_statement));

@@ -7,12 +7,19 @@
  * dump means by it is that the extension's dumped table, paxos.kv, is empty before its rows are
  * loaded; that is done instead.
  *
+ * The owner of a database does not own the extension, and must still be able to restore the database.
+ *
  * No state.
  */
 #include "postgres.h"
 
 #include "catalog/namespace.h"
+#include "catalog/pg_database.h"
+#include "catalog/pg_extension.h"
+#include "commands/comment.h"
+#include "commands/extension.h"
 #include "miscadmin.h"
+#include "utils/acl.h"
 #include "utils/guc.h"
 #include "utils/guc_tables.h"
 
@@ -40,11 +47,30 @@ paxos_restoring(void)
 		   is_set_by_session("check_function_bodies") && is_set_by_session("search_path");
 }
 
+static bool
+is_restoring_own_database(void)
+{
+	return paxos_restoring() && PaxosOwnsDatabase(MyDatabaseId, GetUserId()) && paxos_member_here();
+}
+
+bool
+paxos_restore_repeats_comment(const Node *stmt)
+{
+	const CommentStmt *comment = (const CommentStmt *) stmt;
+	const char *old;
+
+	if (!IsA(stmt, CommentStmt) || comment->objtype != OBJECT_EXTENSION ||
+		strcmp(strVal(comment->object), PAXOS_EXTENSION) != 0 || !is_restoring_own_database())
+		return false;
+	old = GetComment(get_extension_oid(PAXOS_EXTENSION, false), ExtensionRelationId, 0);
+	return old != NULL && comment->comment != NULL && strcmp(old, comment->comment) == 0;
+}
+
 bool
 paxos_restore_keeps_extension(const DropStmt *stmt)
 {
-	if (!paxos_restoring() || list_length(stmt->objects) != 1 || stmt->behavior != DROP_RESTRICT ||
-		!superuser() || !paxos_member_here())
+	if (list_length(stmt->objects) != 1 || stmt->behavior != DROP_RESTRICT ||
+		!is_restoring_own_database())
 		return false;
 	ereport(NOTICE, (errmsg("extension \"paxos_ext\" is not dropped while a dump is restored"),
 					 errdetail("This node stays a member of its cluster, and table paxos.kv is "

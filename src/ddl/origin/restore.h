@@ -16,4 +16,7 @@ extern bool paxos_restoring(void);
  */
 extern bool paxos_restore_keeps_extension(const DropStmt *stmt);
 
+/* Is it the dump's COMMENT ON EXTENSION paxos_ext, which changes nothing? */
+extern bool paxos_restore_repeats_comment(const Node *stmt);
+
 #endif /* PAXOS_DDL_ORIGIN_RESTORE_H */

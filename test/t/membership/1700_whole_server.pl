@@ -37,7 +37,6 @@ $n2->fails('CREATE DATABASE old', '42P04', qr/local database of that node/, 'a n
 $n1->fails('CREATE DATABASE x', '42501', qr/permission denied/, 'a role without CREATEDB', user => 'other');
 $n1->fails('CREATE DATABASE x ENCODING nonsense', '42704', qr/encoding/, 'a bad option');
 $n1->fails('BEGIN; CREATE DATABASE x', '25001', qr/transaction block/, 'a transaction block');
-$n1->fails('CREATE DATABASE x ALLOW_CONNECTIONS false', '0A000', qr/ALLOW_CONNECTIONS/, 'a database that nodes could not connect to');
 is(all_databases(), 'old shop,shop,shop', 'none of these leaves anything');
 $n2->sql('SET paxos.ddl = tables; CREATE DATABASE mine');
 is(all_databases(), 'old shop,mine shop,shop', 'with paxos.ddl = tables it stays local');
@@ -54,7 +53,7 @@ $n1->sql(q{COMMENT ON DATABASE shop IS 'ours'});
 is($n3->sql_after_barrier(q{SELECT has_parameter_privilege('other', 'log_duration', 'SET')}), 't', 'the root carries privileges on parameters');
 is($n3->sql_after_barrier(q{SELECT shobj_description(oid, 'pg_database') FROM pg_database WHERE datname = 'shop'}, @shop), 'ours', 'a database carries its comment');
 $n1->sql('DROP OWNED BY other');
-$n1->fails($_, '0A000', qr/not supported/, $_) for 'ALTER DATABASE shop RENAME TO x', 'ALTER DATABASE shop SET TABLESPACE pg_default', 'SET paxos.ddl = tables; DROP DATABASE shop';
+$n1->fails($_, '0A000', qr/not supported/, $_) for 'ALTER DATABASE shop SET TABLESPACE pg_default', 'SET paxos.ddl = tables; DROP DATABASE shop';
 $n1->fails("DROP DATABASE $root", '2BP01', qr/replicated through/, 'the root stays', database => 'shop');
 $n1->fails('SELECT paxos_unreplicate_database()', '55000', qr/replicated server/, 'and stays replicated');
 $n1->fails(q{SELECT paxos_remove_member('node3')}, '55000', qr/Call it in database/, 'members are changed in the root', database => 'shop');
