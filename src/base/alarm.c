@@ -84,10 +84,6 @@ static const struct
 		 "Check the server log for why the process \"paxos learner\" exits or did not start.  "
 		 "If it says \"too many background workers\", raise max_worker_processes and restart "
 		 "the server."},
-	[PAXOS_ALARM_KEPT_OUT] =
-		{"kept out",
-		 "Raise the connection limit of the database or of the nodes' role, or close client "
-		 "connections."},
 	[PAXOS_ALARM_LIBRARY] =
 		{"library changed",
 		 "Run CALL paxos_rebuild_text() on this node.  It rebuilds the indexes that depend on "

@@ -167,8 +167,8 @@ paxos_function_symbol(Oid function)
 }
 
 /* get_database_oid() needs an index, which a login can use only while global/pg_internal.init exists. */
-Form_pg_database
-paxos_database_at_login(const char *name)
+HeapTuple
+paxos_database_row_at_login(const char *name)
 {
 	Oid index = criticalSharedRelcachesBuilt ? DatabaseNameIndexId : InvalidOid;
 	ScanKeyData key;
@@ -177,5 +177,13 @@ paxos_database_at_login(const char *name)
 	ScanKeyInit(&key, Anum_pg_database_datname, BTEqualStrategyNumber, F_NAMEEQ,
 				CStringGetDatum(name));
 	rows = scan(DatabaseRelationId, index, NULL, 1, &key);
-	return rows != NIL ? lfirst_form(list_head(rows)) : NULL;
+	return rows != NIL ? linitial(rows) : NULL;
+}
+
+Form_pg_database
+paxos_database_at_login(const char *name)
+{
+	HeapTuple row = paxos_database_row_at_login(name);
+
+	return row != NULL ? (Form_pg_database) GETSTRUCT(row) : NULL;
 }

@@ -44,5 +44,6 @@ extern char *paxos_function_symbol(Oid function);
 
 /* NULL if there is none.  It works during authentication. */
 extern Form_pg_database paxos_database_at_login(const char *name);
+extern HeapTuple paxos_database_row_at_login(const char *name);
 
 #endif /* PAXOS_BASE_CATALOG_SCAN_H */

@@ -325,6 +325,13 @@ paxos_wait_event(uint32 *cache, const char *name)
 #define PaxosGroupExpressions(rte) NIL
 #endif
 
+/* No CONNECTION LIMIT counts such a process. */
+#if PG_VERSION_NUM >= 180000
+#define PaxosCountAsWorker(proc) ((proc)->isRegularBackend = false)
+#else
+#define PaxosCountAsWorker(proc) ((proc)->isBackgroundWorker = true)
+#endif
+
 /* Are at least n connections still free? */
 static inline bool
 paxos_have_free_procs(int n)

@@ -53,7 +53,6 @@ typedef enum PaxosAlarmKind
 	PAXOS_ALARM_CORRUPT_VALUE,
 	PAXOS_ALARM_DIVERGENCE,
 	PAXOS_ALARM_NO_LEARNER,
-	PAXOS_ALARM_KEPT_OUT,
 	PAXOS_ALARM_LIBRARY,
 	PAXOS_ALARM_DEFINITION,
 	PAXOS_ALARM_NO_PROPOSER,
@@ -433,9 +432,6 @@ typedef struct PaxosShared
 	/* What the proposer asks of the learner (PX_DO_FETCH), learner_lock. */
 	px_slot fetch_to;
 	px_node fetch_from;
-
-	/* The role as which a node came last; one word, written by whoever lets one in. */
-	Oid nodes_role;
 
 	/* integrity_lock: what is wrong here, and what is remembered of others. */
 	int n_alarms;

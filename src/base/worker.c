@@ -131,7 +131,7 @@ paxos_worker_begin(pqsigfunc on_reload, pqsigfunc on_end, LWLock *lock, int *pro
 	*procno = PaxosMyProcNumber();
 	LWLockRelease(lock);
 
-	BackgroundWorkerInitializeConnection(paxos_database, NULL, 0);
+	BackgroundWorkerInitializeConnection(paxos_database, NULL, BGWORKER_BYPASS_ALLOWCONN);
 	paxos_worker_secure();
 	pgstat_report_activity(STATE_IDLE, NULL);
 }

@@ -115,7 +115,7 @@ paxos_settings_main(Datum arg)
 	pqsignal(SIGTERM, die);
 	BackgroundWorkerUnblockSignals();
 	paxos_cluster_use(DatumGetInt32(arg));
-	BackgroundWorkerInitializeConnection(paxos_database, NULL, 0);
+	BackgroundWorkerInitializeConnection(paxos_database, NULL, BGWORKER_BYPASS_ALLOWCONN);
 	paxos_worker_secure();
 	StartTransactionCommand();
 	PushActiveSnapshot(GetTransactionSnapshot());

@@ -27,10 +27,7 @@
  *
  * So each kind of client must leave free what is listed above its own line.
  *
- * ALTER DATABASE ... CONNECTION LIMIT and ALTER ROLE ... CONNECTION LIMIT shut nodes
- * out as well, later in the start of their session, where nobody is asked.  Of the
- * database's limit clients leave what nodes lack; a node that will meet either limit
- * all the same is an alarm here, where it can be put right.
+ * A CONNECTION LIMIT does not concern nodes (guard/unseen.c).
  *
  * What is not guarded: a connection that has not authenticated yet holds a slot
  * as well, for authentication_timeout at most.  Against these PostgreSQL
@@ -47,21 +44,18 @@
 #include "libpq/libpq-be.h"
 #include "miscadmin.h"
 #include "postmaster/postmaster.h"
-#include "storage/procarray.h"
 #include "utils/acl.h"
 #include "utils/catcache.h"
 #include "utils/syscache.h"
 
-#include "base/alarm.h"
-#include "base/catalog_scan.h"
 #include "base/clusters.h"
 #include "base/compat.h"
 #include "base/hold_off.h"
 #include "base/node_connections.h"
 #include "base/own_objects.h"
 #include "base/settings.h"
-#include "base/shmem.h"
 #include "guard/reserve.h"
+#include "guard/unseen.h"
 #include "net/connection.h"
 
 /*
@@ -101,70 +95,6 @@ paxos_role_belongs(Oid role, Oid to)
 	return found;
 }
 
-/* The same of a role. */
-static int
-limit_of_role(Oid role)
-{
-	HeapTuple tuple = SearchSysCache1(AUTHOID, ObjectIdGetDatum(role));
-	int limit = -1;
-
-	if (HeapTupleIsValid(tuple))
-	{
-		limit = ((Form_pg_authid) GETSTRUCT(tuple))->rolconnlimit;
-		ReleaseSysCache(tuple);
-	}
-	return limit;
-}
-
-/* A node is at the door: will PostgreSQL let it in?  This connection is not counted yet. */
-static void
-judge_node(Oid role, Oid database, int of_database)
-{
-	int of_role = limit_of_role(role);
-	char *why = NULL;
-
-	paxos_shared->nodes_role = role;
-	if (superuser_arg(role))
-		return;
-	if (of_database >= 0 && CountDBConnections(database) >= of_database)
-		why = psprintf("database \"%s\" has as many connections as its limit allows: %d",
-					   paxos_database, of_database);
-	else if (of_role >= 0 && CountUserBackends(role) >= of_role)
-		why = psprintf("role \"%s\" has as many connections as its limit allows: %d",
-					   GetUserNameFromId(role, false), of_role);
-	if (why != NULL)
-		paxos_alarm_raise(PAXOS_ALARM_KEPT_OUT, 0, why);
-	else
-		(void) paxos_alarm_clear(PAXOS_ALARM_KEPT_OUT, 0);
-}
-
-/* A client leaves free, of the limit of the database, what nodes lack that are not here. */
-static void
-leave_room_in_database(Oid role, Oid database, int limit, int for_nodes)
-{
-	int there;
-	Oid nodes = paxos_shared->nodes_role;
-
-	/* no limit holds for superusers, nor for nodes that are */
-	if (limit < 0 || superuser_arg(role))
-		return;
-	there = CountDBConnections(database) + 1;
-	if (there + for_nodes <= limit || there > limit)
-		return;
-	if (OidIsValid(nodes))
-		for_nodes = superuser_arg(nodes) ? 0 : for_nodes - CountUserBackends(nodes);
-	for_nodes = Min(for_nodes, limit / 4);
-	if (for_nodes <= 0 || there + for_nodes <= limit)
-		return;
-	ereport(
-		FATAL,
-		(errcode(ERRCODE_TOO_MANY_CONNECTIONS),
-		 errmsg("remaining connection slots are reserved for nodes of the cluster"),
-		 errdetail("Database \"%s\" has a limit of %d connections.", paxos_database, limit),
-		 errhint("Close connections that are not needed, or raise the limit with ALTER DATABASE "
-				 "... CONNECTION LIMIT.")));
-}
-
 /*
  * The connection is authenticated and has its slot; it is still in the
  * transaction in which it finds out about its role, so that catalogs shared by
@@ -189,9 +119,14 @@ paxos_reserve_admit(const Port *port)
 	if (!OidIsValid(role))
 		return;
 	is_superuser = superuser_arg(role);
-	if (paxos_client_claims_node() &&
+	if ((paxos_client_claims_node() || strcmp(paxos_client_application(), "paxosctl") == 0) &&
 		(is_superuser || paxos_role_belongs(role, get_role_oid(PAXOS_PEER_ROLE, true))))
-		paxos_client_confirm_node();
+	{
+		if (paxos_client_claims_node())
+			paxos_client_confirm_node();
+		if (cluster >= 0)
+			paxos_unseen_admit(port->database_name);
+	}
 	is_node = paxos_client_has_node_slot();
 	paxos_hold_off_note_client(is_node);
 
@@ -199,17 +134,6 @@ paxos_reserve_admit(const Port *port)
 	for_nodes = paxos_all_node_connections(&known);
 	if (for_nodes == 0)
 		return;
-
-	if (cluster >= 0)
-	{
-		Form_pg_database database = paxos_database_at_login(paxos_database);
-
-		if (database != NULL && is_node)
-			judge_node(role, database->oid, database->datconnlimit);
-		else if (database != NULL)
-			leave_room_in_database(role, database->oid, database->datconnlimit,
-								   paxos_node_connections(cluster, &known));
-	}
 
 	leave_free = for_server + for_nodes + PaxosSuperuserReserved + PaxosRoleReserved;
 	if (is_node || paxos_have_free_procs(leave_free))

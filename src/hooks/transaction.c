@@ -38,6 +38,7 @@
 #include "ddl/origin/propagate.h"
 #include "drain/admission.h"
 #include "guard/logical_target.h"
+#include "guard/unseen.h"
 #include "hooks/client_message.h"
 #include "hooks/database_defaults.h"
 #include "hooks/dependents.h"
@@ -104,6 +105,7 @@ before_commit(void)
 	paxos_waits_forget();
 
 	/* At a login, the checks need the settings of the database. */
+	paxos_unseen_before_commit();
 	paxos_database_defaults_before_commit();
 	paxos_logical_target_before_commit();
 	check_transaction(false);

@@ -493,7 +493,7 @@ paxos_sweeper_main(Datum arg)
 	paxos_cluster_use(job->cluster);
 	pqsignal(SIGTERM, die);
 	BackgroundWorkerUnblockSignals();
-	BackgroundWorkerInitializeConnection(paxos_database, NULL, 0);
+	BackgroundWorkerInitializeConnection(paxos_database, NULL, BGWORKER_BYPASS_ALLOWCONN);
 	limit = RegisterTimeout(USER_TIMEOUT, terminate_self);
 	began = paxos_now_us();
 	pg_atomic_write_u64(&job->began_us, began);

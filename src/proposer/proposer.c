@@ -925,7 +925,6 @@ paxos_proposer_main(Datum arg)
 	LWLockAcquire(paxos_proposer_lock, LW_EXCLUSIVE);
 	paxos_shared->read_offer = (px_read_offer){0};
 	LWLockRelease(paxos_proposer_lock);
-	pgstat_report_appname("paxos proposer");
 
 	for (;;)
 	{

@@ -53,7 +53,7 @@ sub worker_of
 {
 	my ($node, $kind, $database) = @_;
 	return PaxosCluster::poll("a $kind", sub {
-		$node->sql("SELECT pid FROM pg_stat_activity WHERE backend_type = 'paxos $kind' AND datname = " . ($database ? "'$database'" : 'current_database()'));
+		$node->sql("SELECT pid FROM pg_stat_activity WHERE backend_type = 'paxos $kind' AND application_name = 'paxos: ' || " . ($database ? "'$database'" : 'current_database()'));
 	});
 }
 

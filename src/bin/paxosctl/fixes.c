@@ -237,18 +237,6 @@ is_login_error(const char *error)
 			!mentions(error, "terminating connection"));
 }
 
-static void
-suggest_no_connection_limit(const Member *member)
-{
-	const char *role = member->conninfo != NULL ? conninfo_value(member->conninfo, "user") : NULL;
-
-	suggest(FIX, NULL,
-			sql_on(member, "SET paxos.ddl = tables; ALTER DATABASE %s CONNECTION LIMIT -1%s",
-				   quote_name(PQdb(session_of(member))),
-				   role != NULL ? format("; ALTER ROLE %s CONNECTION LIMIT -1", quote_name(role))
-								: ""));
-}
-
 void
 suggest_for_connection(const Member *from, const Member *to, const char *error)
 {
@@ -263,8 +251,6 @@ suggest_for_connection(const Member *from, const Member *to, const char *error)
 							   format("pg_isready -h %s -p %d",
 									  quote_shell(to->address.host != NULL ? to->address.host : ""),
 									  to->address.port)});
-	else if (mentions(error, "too many connections for"))
-		suggest_no_connection_limit(to);
 	else if (mentions(error, "too many clients") || mentions(error, "connection slots"))
 		suggest(CHECK, "to see who uses the connections",
 				sql_on(to, "SELECT usename, count(*) FROM pg_stat_activity GROUP BY 1"));
@@ -501,8 +487,6 @@ suggest_for_alarm(const Cluster *cluster, const Member *member, int row)
 		suggest_durable_settings(member);
 	else if (equal(alarm, "no learner") || equal(alarm, "no proposer") || equal(alarm, "no keeper"))
 		suggest_more_workers(member);
-	else if (equal(alarm, "kept out"))
-		suggest_no_connection_limit(member);
 	else if (equal(alarm, "stuck"))
 		suggest_for_stuck(cluster, member, field(member->alarms, row, "detail"));
 	else if (equal(alarm, "login failed"))

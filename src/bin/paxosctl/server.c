@@ -33,8 +33,11 @@
 #define LINE_SOCKET_DIRECTORY 5
 #define LINE_LISTEN_ADDRESS 6
 
-/* Each cluster of the server has its workers in its database. */
-#define WORKERS "FROM pg_stat_activity WHERE backend_type IN ('paxos proposer', 'paxos learner')"
+/* Each cluster of the server has its workers in its database.  From version 1.5 on, only their application name tells which. */
+#define WORKERS                                                      \
+	"FROM pg_database d WHERE EXISTS (SELECT FROM pg_stat_activity " \
+	"WHERE backend_type IN ('paxos proposer', 'paxos learner') "     \
+	"AND (datid = d.oid OR application_name::name = ('paxos: ' || d.datname)::name))"
 
 #define LOCATION_HINT \
 	"Check that the server is running.  Use --pgdata, --cluster or --port to select another one."
@@ -343,8 +346,7 @@ PGresult *
 databases_with_workers(void)
 {
 	return query(server.conn,
-				 "SELECT DISTINCT datname " WORKERS
-				 " AND datname = coalesce($1, datname) ORDER BY 1",
+				 "SELECT datname " WORKERS " AND datname = coalesce($1, datname) ORDER BY 1",
 				 PARAMETERS(root_database()));
 }
 

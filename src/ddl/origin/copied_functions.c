@@ -122,7 +122,7 @@ paxos_copied_functions_main(Datum arg)
 	paxos_cluster_use(DatumGetInt32(arg));
 	pqsignal(SIGTERM, die);
 	BackgroundWorkerUnblockSignals();
-	BackgroundWorkerInitializeConnection(paxos_database, NULL, 0);
+	BackgroundWorkerInitializeConnection(paxos_database, NULL, BGWORKER_BYPASS_ALLOWCONN);
 	paxos_worker_secure();
 	initStringInfo(&left);
 	StartTransactionCommand();

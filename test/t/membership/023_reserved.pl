@@ -188,26 +188,6 @@ PaxosCluster::poll('node 1 is empty', sub { used() < 20 });
 is($n1->sql("SELECT current_user", user => 'alice'), 'alice', 'an ordinary client is welcome again');
 $c->same_everywhere("SELECT key, value FROM paxos.kv ORDER BY key", 'all nodes hold the same');
 
-# ---- a limit of the database, and of the nodes' role ------------------------------------------------------
-my $alarm = "SELECT detail FROM paxos.alarms WHERE alarm = 'kept out'";
-my $end_nodes = "SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE usename = 'node'";
-$n1->sql("ALTER DATABASE postgres CONNECTION LIMIT 28");
-$e = take_all('alice');
-is($e->{C}, '53300', 'clients meet the limit of the database');
-$n1->sql($end_nodes);
-all_connected('clients take what the limit allows', 'alice');    # no limit holds for superusers
-writes('clients take what the limit allows');
-is($n1->sql($alarm), '', 'no node was kept out');
-close $_->{s} for splice @held;
-$n1->sql("ALTER DATABASE postgres CONNECTION LIMIT -1; ALTER ROLE node CONNECTION LIMIT 1");
-$n1->sql($end_nodes);
-$n1->poll_sql($alarm, 'role "node" has as many connections as its limit allows: 1');
-pass('a limit of the role is an alarm where it is set');
-$n1->sql("ALTER ROLE node CONNECTION LIMIT -1");
-all_connected('without it');
-$n1->poll_sql($alarm, '');
-close $_->{s} for splice @held;
-
 # ---- nobody has read yet who this server is ----------------------------------------------------------------
 my $early = $c->add_server(conf => "max_connections = 20\npaxos.database = 'nowhere'");
 $early->start;

@@ -140,7 +140,7 @@ like($three->try('SELECT paxos_kv_put($$a$$, $$1$$)', database => 'mail')->{mess
 is($three->sql('UPDATE t SET n = n + 1 WHERE id = 1 RETURNING n'), ++$n{shop}, 'has the tables of shop');
 
 # ---- one of the databases is dropped on a server ------------------------------------------------------
-my $learner = "SELECT string_agg(datname || pid, ' ' ORDER BY datname) FROM pg_stat_activity WHERE backend_type = 'paxos learner' AND datname <> 'mail'";
+my $learner = "SELECT string_agg(application_name || pid, ' ' ORDER BY application_name) FROM pg_stat_activity WHERE backend_type = 'paxos learner' AND application_name <> 'paxos: mail'";
 my $before = $one->sql($learner);
 $one->sql('DROP DATABASE mail WITH (FORCE)', database => 'stock');
 is($one->sql($learner), $before, 'the processes of the others stay');

@@ -21,9 +21,5 @@ follow_doctor($n1, qr/^node2: .*not permitted to log in/, 'a role that cannot lo
 $n2->conf('max_worker_processes = 3');
 $n2->restart;
 follow_doctor($n1, qr/^node2: has the alarm "no (?:learner|proposer|keeper)"/, 'too few workers');
-$c->await_equal;
-
-$n2->sql('ALTER ROLE node CONNECTION LIMIT 1');
-follow_doctor($n1, qr/^node2: .*too many connections for role/, 'a connection limit');
 
 done_testing;
