@@ -158,6 +158,9 @@ can_learn(const px_proposer *p, const px_config *config, bool force)
 static bool
 new_ids_are_new(const px_proposer *p, const px_config *config)
 {
+	/* The founder of a further database has its id from the root, and nobody else has had one yet. */
+	if (p->config.slot == 0 && p->config.n_members == 1)
+		return true;
 	for (int i = 0; i < config->n_members; i++)
 	{
 		px_node node = config->members[i].node;

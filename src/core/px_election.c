@@ -19,6 +19,9 @@
  * hand leadership to each other forever.  While there is no such voter, the witness continues to lead.  Because it
  * may lead, it counts the batches of each origin like any other learner, but it executes no commands.
  *
+ * A voter that has applied nothing, and is no founder, waits for its snapshot (protocol.md § 7.1).  It votes, but neither stands
+ * nor is handed leadership: it knows nothing of the origins' batches or of the log's time.
+ *
  * All times are of this node's clock.  A crash forgets everything in here.
  */
 #include <string.h>
@@ -86,12 +89,18 @@ px_become_follower(px_proposer *p, const char *reason, bool failed)
 }
 
 static bool
+lacks_tables(const px_proposer *p, px_slot applied)
+{
+	return applied == 0 && p->config.slot > 0;
+}
+
+static bool
 may_stand(const px_proposer *p)
 {
 	int i = px_config_find(&p->config, p->params.self);
 
 	return p->have_local && p->local.may_vote && i >= 0 && p->config.members[i].voter &&
-		   p->peers[i].up;
+		   p->peers[i].up && !lacks_tables(p, p->local.applied);
 }
 
 /* Take a ballot nobody has used and ask the own acceptor for its promise. */
@@ -395,7 +404,7 @@ px_elect_peer_down(px_proposer *p, px_peer *peer)
 static bool
 fit_to_lead(const px_proposer *p, const px_peer *peer)
 {
-	return peer->voter && peer->up && peer->open && peer->next != 0 &&
+	return peer->voter && peer->up && peer->open && peer->next != 0 && !lacks_tables(p, peer->applied) &&
 		   peer->node != p->params.self && (!p->leaving || peer->config >= p->config.slot) &&
 		   p->now < peer->answered_at + p->params.election_timeout_us;
 }
@@ -580,7 +589,9 @@ px_elect_timers(px_proposer *p)
 		case PX_FOLLOWER:
 			if (p->now < p->stand_at)
 				break;
-			if (!may_stand(p))
+			if (lacks_tables(p, p->local.applied) && px_config_is_voter(&p->config, p->params.self))
+				p->stand_at = p->now + p->params.heartbeat_us;
+			else if (!may_stand(p))
 			{
 				p->stand_at = p->now + patience(p);
 				if (!px_config_removed(&p->config, p->params.self) &&

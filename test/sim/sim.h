@@ -208,6 +208,8 @@ typedef struct sim_blob
 	X(cov_leaving_over, "leader that removed itself handed over")                  \
 	X(cov_joined, "new node loaded its snapshot")                                  \
 	X(cov_snapshot_old, "new node refused a snapshot older than its number")       \
+	X(cov_founded, "further database: the founder has stored the root's members")  \
+	X(cov_empty_needed, "further database: a leader needs a voter without tables") \
 	X(cov_promoted_empty, "node became a voter before it had a snapshot")          \
 	X(cov_probed, "others asked what they know, without a leader")                 \
 	X(cov_removed_prevote, "PreVote of a removed node refused")                    \
@@ -834,6 +836,8 @@ typedef struct sim_node
 	int view;                  /* the one it left */
 	void *memory;
 	size_t memory_bytes;
+	px_slot begun_at; /* it knew the configuration of this slot before it had tables */
+	px_usec loads_at; /* and its snapshot takes until then */
 	bool witness;   /* it has no tables to show or to give */
 	px_slot loaded; /* the slot of the last snapshot that it began to store */
 	px_proposer_params params;
@@ -1145,6 +1149,7 @@ typedef struct sim_options
 	bool plain;    /* without write sets */
 	bool rows;     /* write sets without definitions */
 	bool alike;    /* no member stands back */
+	bool root;     /* it is no further database */
 	bool early;    /* all members forward as version 1.0 does */
 	bool tables;   /* no member has a journal */
 	bool late;     /* no member learns early */
@@ -1174,6 +1179,8 @@ typedef struct sim_world
 	sim_phase phase;
 	int n_nodes;
 	px_config config; /* formed with */
+	bool further;         /* a further database: new members vote before they have tables */
+	px_config root_config; /* its second configuration */
 	bool changing;    /* it changes */
 	bool read_leases;
 	px_usec wish_period_us;             /* how often nodes decide anew whether they want one */
@@ -1453,6 +1460,9 @@ extern void amnesia_end(void);
 /* sim_config.c */
 extern bool config_everywhere(px_node without);
 extern void config_setup(void);
+extern void config_further_setup(void);
+extern bool config_in_tables(const px_config *c);
+extern bool config_lacks_tables(const sim_node *n);
 extern const px_config *config_of(px_slot slot);
 extern const px_config *config_last(void);
 extern const px_config *config_at(px_slot slot);
@@ -1569,6 +1579,7 @@ typedef struct sim_range
 	bool plain;     /* also if the options do not say so */
 	bool rows;      /* the same */
 	bool alike;     /* the same */
+	bool root;      /* the same */
 	bool early;     /* the same */
 	bool tables;    /* the same */
 	bool late;      /* the same */

@@ -26,7 +26,7 @@ ahead_begin(sim_node *n)
 	px_slot slot = n->visible.tables.applied + 1;
 	px_entry entry;
 
-	if (!n->journals || n->acceptor.chosen >= slot || slot == n->ahead_tried ||
+	if (!n->journals || config_lacks_tables(n) || n->acceptor.chosen >= slot || slot == n->ahead_tried ||
 		n->fetch_request != 0 || set_turn_lasts(n) || !anyone_waits(n) ||
 		!journal_proposed(n, slot, &entry))
 		return;

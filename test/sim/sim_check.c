@@ -430,7 +430,7 @@ check_known(sim_node *n, px_slot from, px_slot to)
 		if (c->chosen == NULL)
 			sim_fail("node %u takes slot %llu for chosen, which is not", n->id,
 					 (unsigned long long) s);
-		if (s <= n->visible.truncated || s <= n->visible.tables.applied)
+		if (s <= n->visible.truncated || s <= n->visible.tables.applied || s <= n->begun_at)
 			continue;
 		if (cell->value == NULL)
 			sim_fail("node %u takes slot %llu for chosen, but its log lacks it", n->id,
@@ -498,8 +498,12 @@ check_prepare(sim_node *n, px_ballot ballot, px_node to)
 {
 	if (px_ballot_node(ballot) != n->id)
 		sim_fail("node %u prepares ballot %s, which is not its own", n->id, bal(ballot));
+	if (config_lacks_tables(n))
+		sim_fail("node %u wants to lead, and has no tables (§ 7.1)", n->id);
 	if (to == n->id)
 		return;
+	if (config_lacks_tables(&W->nodes[to]) && !config_in_tables(config_last()))
+		cover(cov_empty_needed);
 	if (n->durable.promised < ballot)
 		sim_fail(
 			"node %u sent Prepare %s to node %u before its own acceptor had promised it durably",

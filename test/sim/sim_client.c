@@ -506,6 +506,11 @@ client_session(sim_node *n, sim_session *s)
 	}
 	if (s->state != S_IDLE || n->removed || !amnesia_votes(n))
 		return;
+	if (config_lacks_tables(n))
+	{
+		client_schedule(n, s, W->election_us / 4);
+		return;
+	}
 	if (n->witness)
 	{
 		s->finished = true;

@@ -20,6 +20,10 @@
  * it begins, who can tell it of the one it is a member of.  Who was removed may be switched off for good, but only when somebody
  * was told that the removal is done; or it goes on, maybe not knowing.
  *
+ * A further database (§ 7.1) begins as a cluster of one, under any id, and its first change brings all
+ * members of the root.  There a new node begins with the first configuration that has it.  It votes and
+ * runs its proposer long before it has a snapshot.
+ *
  * The observer: W->configs are the configurations of the canonical history, the
  * first the one formed with.  config_of(slot) governs that slot.
  */
@@ -93,13 +97,38 @@ same_members(const px_config *a, const px_config *b)
 	return true;
 }
 
+bool
+config_lacks_tables(const sim_node *n)
+{
+	return n->begun_at != 0 && n->visible.tables.applied == 0;
+}
+
+/* Does every majority have a voter with tables? */
+bool
+config_in_tables(const px_config *c)
+{
+	bool witness[PX_MAX_MEMBERS] = {false};
+	px_slot durable[PX_MAX_MEMBERS];
+
+	for (int i = 0; i < c->n_members; i++)
+		durable[i] = W->nodes[c->members[i].node].durable.tables.applied;
+	return px_quorum_in_tables(c, witness, durable) > 0;
+}
+
 static void
-create_node(px_node id, px_slot base)
+create_node(px_node id, px_slot base, const px_config *first)
 {
 	sim_node *n = &W->nodes[id];
 
 	n->exists = true;
 	n->introduced = base;
+	if (W->further)
+	{
+		n->begun_at = n->introduced = first->slot;
+		n->visible.config = n->durable.config = *first;
+		n->ever_config = first->slot + 1;
+		n->loads_at = W->now + rnd_log(SIM_MS, 30 * W->election_us);
+	}
 	if (id > W->n_nodes)
 		W->n_nodes = id;
 	sim_at(W->now + rnd_log(SIM_MS, 4 * W->election_us), E_START_SERVER, P_WORLD, id);
@@ -145,14 +174,16 @@ config_chosen(px_slot slot, sim_blob *value)
 			cover(cov_promoted_empty);
 		if (px_config_find(before, node) >= 0)
 			continue;
-		if (node <= px_config_highest(before))
+		if (node <= px_config_highest(before) && W->nodes[node].exists)
 			sim_fail("slot %llu: node id %u is used again", (unsigned long long) slot, node);
 		if (!W->nodes[node].exists)
-			create_node(node, before->slot);
+			create_node(node, before->slot, &now);
 	}
 	a->chosen_at = slot;
 	W->configs[W->n_configs++] = now;
 	cover(cov_config_chosen);
+	if (W->further && before->slot == 0)
+		cover(cov_founded);
 	if (common == 0)
 		cover(cov_config_disjoint);
 	TRACE(NULL, "configuration %llu: %d members", (unsigned long long) slot, now.n_members);
@@ -365,6 +396,12 @@ build(sim_task *t, const px_config *c, px_config *w)
 	px_node fresh = px_config_highest(c) + 1;
 	int i = px_config_find(c, t->who);
 
+	if (W->further && c->slot == 0)
+	{
+		*w = W->root_config;
+		t->force = true;
+		return true;
+	}
 	*w = *c;
 	switch (t->op)
 	{
@@ -406,7 +443,7 @@ build(sim_task *t, const px_config *c, px_config *w)
 		case CHANGE_ALTER:
 			break;
 	}
-	return px_config_valid(w) && amnesia_majority(w, 0);
+	return px_config_valid(w) && amnesia_majority(w, 0) && (!W->further || config_in_tables(w));
 }
 
 static void
@@ -645,6 +682,8 @@ config_want(void)
 			: r < 78 ? CHANGE_DEMOTE
 			: r < 92 ? CHANGE_REPLACE
 					 : CHANGE_ALTER;
+	if (W->further && c->slot == 0)
+		t->op = CHANGE_ALTER;
 	t->who = c->members[rnd_below(c->n_members)].node;
 	if (t->op == CHANGE_PROMOTE)
 		for (int i = 0; i < c->n_members; i++)
@@ -685,4 +724,34 @@ config_setup(void)
 		n->durable.tables.config = W->config;
 	}
 	W->tables.config = W->config;
+}
+
+/* By a generator of its own: any other run is what it was.  No tables may be lost for good. */
+void
+config_further_setup(void)
+{
+	uint64_t state = W->seed ^ UINT64_C(0xf0274e2);
+	px_node founder;
+
+	W->further = !W->options->root && W->changing && px_random(&state) % 100 < 40;
+	for (int i = FAULT_backup; i < N_FAULTS; i++)
+		W->further = W->further && W->weights[i] == 0;
+	if (!W->further)
+		return;
+	founder = (px_node) (1 + px_random(&state) % (uint64_t) W->n_nodes);
+	W->root_config = W->config;
+	memset(&W->config, 0, sizeof(W->config));
+	add_member(&W->config, founder, true);
+	config_setup();
+	for (int i = 1; i <= W->n_nodes; i++)
+	{
+		sim_node *n = &W->nodes[i];
+
+		if (i == founder)
+			continue;
+		n->exists = false;
+		n->ever_config = 0;
+		n->visible.config = n->durable.config = (px_config){0};
+	}
+	config_want();
 }

@@ -839,7 +839,7 @@ fault_end(void)
 {
 	const px_config *last = config_last();
 	int spare = (px_config_voters(last) - 1) / 2;
-	bool minority_down = chance(250) && config_settled();
+	bool minority_down = chance(250) && config_settled() && (!W->further || config_in_tables(last));
 	px_usec slowest;
 	uint64_t backlog = 0; /* an election timeout by the slowest clock allowed */
 
@@ -1194,6 +1194,7 @@ fault_setup(const sim_options *options)
 			sim_at(rnd_below(50 * SIM_MS), E_START_SERVER, P_WORLD, n->place);
 	}
 	stand_back_setup();
+	config_further_setup();
 	compact_setup();
 	journal_setup();
 	early_setup();

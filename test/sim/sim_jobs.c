@@ -66,6 +66,7 @@ jobs_add(sim_plan *plan, uint64_t from, uint64_t to)
 	r->plain = false;
 	r->rows = false;
 	r->alike = false;
+	r->root = false;
 	r->early = false;
 	r->tables = false;
 	r->late = false;
@@ -100,6 +101,7 @@ jobs_add_file(sim_plan *plan, const char *path)
 		plan->ranges[plan->n_ranges - 1].plain = strstr(line, "sets") == NULL;
 		plan->ranges[plan->n_ranges - 1].rows = strstr(line, "definitions") == NULL;
 		plan->ranges[plan->n_ranges - 1].alike = strstr(line, "back") == NULL;
+		plan->ranges[plan->n_ranges - 1].root = strstr(line, "further") == NULL;
 		plan->ranges[plan->n_ranges - 1].early = strstr(line, "compact") == NULL;
 		plan->ranges[plan->n_ranges - 1].tables = strstr(line, "journal") == NULL;
 		plan->ranges[plan->n_ranges - 1].late = strstr(line, "votes") == NULL;
@@ -184,6 +186,7 @@ work(const sim_plan *plan, shared *sh, sums *sum)
 		o.plain |= plan->ranges[k].plain;
 		o.rows |= plan->ranges[k].rows;
 		o.alike |= plan->ranges[k].alike;
+		o.root |= plan->ranges[k].root;
 		o.early |= plan->ranges[k].early;
 		o.tables |= plan->ranges[k].tables;
 		o.late |= plan->ranges[k].late;

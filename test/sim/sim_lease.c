@@ -35,7 +35,7 @@ lease_wish(const sim_node *n)
 	uint64_t state = px_fold(px_fold(W->seed, n->id), W->now / px_max64(W->wish_period_us, 1));
 	uint64_t draw = px_random(&state) % 8;
 
-	if (!W->read_leases || n->witness || draw < 2)
+	if (!W->read_leases || n->witness || config_lacks_tables(n) || draw < 2)
 		return PX_LEASE_NONE;
 	return draw < 5 ? PX_LEASE_IF_NEAR : PX_LEASE_ALWAYS;
 }

@@ -3,7 +3,7 @@
  *	  Arguments, and one run from its beginning to its end.
  *
  *	sim --seed N [--trace] [--minimise]		and what is left out: --nodes, --steps,
- *											--sessions, --plain, --rows, --alike, --early, --tables, --late, --unleased, --without, --drop, --only
+ *											--sessions, --plain, --rows, --alike, --root, --early, --tables, --late, --unleased, --without, --drop, --only
  *	sim --seeds FROM..TO [--file FILE] [--jobs N] [--coverage] [--progress] [--stop]
  */
 #include "sim.h"
@@ -121,6 +121,8 @@ sim_print_command(const sim_options *o, const char *what)
 		printf(" --rows");
 	if (o->alike)
 		printf(" --alike");
+	if (o->root)
+		printf(" --root");
 	if (o->early)
 		printf(" --early");
 	if (o->tables)
@@ -161,7 +163,7 @@ usage(void)
 		stderr,
 		"usage: sim --seed N | --seeds FROM..TO | --file FILE ...\n"
 		"           [--nodes 1..%d] [--steps N] [--sessions N] [--without KIND,...] [--drop|--only N,N-N,...]\n"
-		"           [--plain] [--rows] [--alike] [--early] [--tables] [--late] [--unleased]\n"
+		"           [--plain] [--rows] [--alike] [--root] [--early] [--tables] [--late] [--unleased]\n"
 		"           [--trace] [--minimise] [--coverage] [--progress] [--jobs N] [--stop]\n",
 		SIM_FORMED);
 	exit(2);
@@ -257,6 +259,8 @@ main(int argc, char **argv)
 			o.rows = true;
 		else if (strcmp(arg, "--alike") == 0)
 			o.alike = true;
+		else if (strcmp(arg, "--root") == 0)
+			o.root = true;
 		else if (strcmp(arg, "--early") == 0)
 			o.early = true;
 		else if (strcmp(arg, "--tables") == 0)

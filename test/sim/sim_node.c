@@ -1697,7 +1697,7 @@ apply_some(sim_node *n, sim_blob *ahead)
 
 	if (n->lock_until > W->now)
 		return;
-	if (upto < s || n->acceptor.config.n_members == 0 || !amnesia_votes(n) || set_turn_lasts(n))
+	if (upto < s || n->acceptor.config.n_members == 0 || config_lacks_tables(n) || !amnesia_votes(n) || set_turn_lasts(n))
 		return;
 	set_load_window(n);
 	memset(&a, 0, sizeof(a));
@@ -1819,8 +1819,9 @@ learn(sim_node *n)
 	{
 		px_node hint = n->acceptor.open ? px_ballot_node(n->acceptor.promised) : 0;
 		px_node peer;
+		bool waits = config_lacks_tables(n) && W->phase == PHASE_CHAOS && W->now < n->loads_at;
 
-		if (n->acceptor.config.n_members == 0)
+		if (!waits && (n->acceptor.config.n_members == 0 || config_lacks_tables(n)))
 		{
 			/* new: a snapshot, before anything else */
 			peer = some_peer(n, 0);
@@ -1928,7 +1929,7 @@ serve_fetch(sim_node *n, px_node from, const sim_msg *q)
 	last = px_min64(px_min64(q->fetch.last, n->acceptor.chosen), first + 15);
 	m->blobs = sim_alloc(16 * sizeof(sim_blob *));
 	m->entries = sim_alloc(16 * sizeof(px_entry));
-	if (first > n->visible.truncated)
+	if (first > n->visible.truncated && first > n->begun_at)
 		for (px_slot s = first; s <= last; s++)
 		{
 			sim_cell *cell = disk_cell(&n->visible, s);
@@ -1978,7 +1979,7 @@ rpc(sim_node *n, const sim_event *e)
 		/* knows no more than we do; ask again at the deadline */
 		return;
 	}
-	if (m->kind == M_SNAPSHOT && n->acceptor.config.n_members == 0 &&
+	if (m->kind == M_SNAPSHOT && (n->acceptor.config.n_members == 0 || config_lacks_tables(n)) &&
 		m->tables->applied < n->introduced)
 	{
 		/* older than what this node was told; ask again at the deadline */
