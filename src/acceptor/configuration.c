@@ -168,6 +168,24 @@ paxos_configuration_last_with(px_node node, PaxosMember *member)
 	return found;
 }
 
+bool
+paxos_configuration_first_with(px_node node, PaxosConfiguration *c)
+{
+	bool found = false;
+	ListCell *lc;
+
+	PushActiveSnapshot(GetLatestSnapshot());
+	foreach (lc, read_rows())
+	{
+		*c = *(PaxosConfiguration *) lfirst(lc);
+		found = c->recorded && px_config_find(&c->config, node) >= 0;
+		if (found)
+			break;
+	}
+	PopActiveSnapshot();
+	return found;
+}
+
 /* The row of a slot in the open table, or none; the scan is left open. */
 static HeapTuple
 find_row(Relation rel, px_slot position, SysScanDesc *scan)

@@ -46,6 +46,9 @@ typedef struct PaxosMember
 /* A node as the last configuration has it in which it stands; false: there is none. */
 extern bool paxos_configuration_last_with(px_node node, PaxosMember *member);
 
+/* The first that is recorded as chosen and has the node; false: there is none. */
+extern bool paxos_configuration_first_with(px_node node, PaxosConfiguration *c);
+
 /* Insert or replace the one of a slot.  Needs the acceptor lock. */
 extern void paxos_configuration_write(px_slot position, px_ballot ballot, px_bytes value,
 									  bool recorded);

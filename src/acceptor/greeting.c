@@ -53,7 +53,10 @@ greet(px_node node, uint64 incarnation, uint64 instance)
 	LWLockAcquire(paxos_integrity_lock, LW_EXCLUSIVE);
 	welcome = px_memory_greet(paxos_peer_memory_find(node, true), known.incarnation, incarnation,
 							  instance);
+	paxos_shared->first_greetings += known.incarnation == 0;
 	LWLockRelease(paxos_integrity_lock);
+	if (known.incarnation == 0)
+		paxos_wake_proposer();
 	return welcome;
 }
 

@@ -13,7 +13,7 @@
  *		NO_DATABASE		-> any			the first load after a start
  *		NO_EXTENSION	<-> NO_CLUSTER	CREATE EXTENSION, DROP EXTENSION
  *		NO_CLUSTER		-> FORMING		paxos.form_record()
- *		FORMING			-> MEMBER		paxos.form_begin()
+ *		FORMING			-> MEMBER		paxos.form_begin(); for both, also server/beginning.c
  *		NO_CLUSTER		-> JOINING		paxos.join_record()
  *		JOINING			-> MEMBER		a configuration with this node in it is
  *										recorded as chosen

@@ -17,6 +17,7 @@
 #include "activity/request.h"
 #include "admin/member_change.h"
 #include "base/error.h"
+#include "base/node_ids.h"
 #include "base/require.h"
 #include "base/shmem.h"
 
@@ -63,7 +64,7 @@ paxos_activity_reports(PG_FUNCTION_ARGS)
 							  errdetail_internal("%s", why_unanswered(answer))));
 		else if (answer->values[0] != NULL)
 			tuplestore_putvalues(rsinfo->setResult, rsinfo->setDesc,
-								 (Datum[]){Int32GetDatum(member->node),
+								 (Datum[]){Int32GetDatum(paxos_shown_id(member->node)),
 										   CStringGetTextDatum(member->name),
 										   BoolGetDatum(member->node == paxos_shared->node_id),
 										   CStringGetTextDatum(answer->values[0])},

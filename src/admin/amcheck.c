@@ -27,6 +27,7 @@
 
 #include "acceptor/caller.h"
 #include "base/error.h"
+#include "base/node_ids.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
@@ -203,7 +204,7 @@ static void
 put_result(ReturnSetInfo *rsinfo, const PaxosMemberCall *call, Oid relid)
 {
 	bool is_known = call->message == NULL;
-	Datum values[] = {Int32GetDatum(call->member->node), CStringGetTextDatum(call->member->name),
+	Datum values[] = {Int32GetDatum(paxos_shown_id(call->member->node)), CStringGetTextDatum(call->member->name),
 					  ObjectIdGetDatum(relid), 0, 0};
 	bool nulls[] = {false, false, false, !is_known, false};
 

@@ -23,6 +23,7 @@
 
 #include "acceptor/configuration.h"
 #include "admin/ask_members.h"
+#include "base/node_ids.h"
 #include "base/own_objects.h"
 #include "base/require.h"
 #include "base/shmem.h"
@@ -200,7 +201,7 @@ paxos_member_reports(PG_FUNCTION_ARGS)
 	{
 		char **columns = reports[i].columns;
 
-		columns[COLUMN_NODE_ID] = psprintf("%u", reports[i].member->node);
+		columns[COLUMN_NODE_ID] = psprintf("%d", paxos_shown_id(reports[i].member->node));
 		if (may_read_stats)
 			columns[COLUMN_ADDRESS] = address_of(reports[i].member->conninfo);
 		else

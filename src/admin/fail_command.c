@@ -16,6 +16,7 @@
 #include "utils/wait_event.h"
 
 #include "base/error.h"
+#include "base/node_ids.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
@@ -89,7 +90,7 @@ raise_not_interrupted(px_node node)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			 errmsg("the command cannot be interrupted on node %u", node),
+			 errmsg("the command cannot be interrupted on node %d", paxos_shown_id(node)),
 			 errhint("Restart that server with \"pg_ctl restart -m immediate\", and call this "
 					 "function again.  The server does not begin the command again.")));
 }
@@ -151,20 +152,20 @@ raise_refusal(px_slot slot, px_order_result result, px_node node)
 			break;
 		case PX_ORDER_APPLIED:
 			ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-							errmsg("cannot fail a command that node %u has applied", node),
+							errmsg("cannot fail a command that node %d has applied", paxos_shown_id(node)),
 							errhint("Fix the cause on this node, or call paxos_resync() here.")));
 			break;
 		case PX_ORDER_PENDING:
 			ereport(
 				ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("node %u has not reported a failure at slot " UINT64_FORMAT, node, slot),
+				 errmsg("node %d has not reported a failure at slot " UINT64_FORMAT, paxos_shown_id(node), slot),
 				 errdetail("It is still working."), errhint("Wait for that node, or stop it.")));
 			break;
 		case PX_ORDER_WRITE_SET:
 			ereport(ERROR,
 					(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-					 errmsg("cannot fail a transaction that node %u may have committed", node),
+					 errmsg("cannot fail a transaction that node %d may have committed", paxos_shown_id(node)),
 					 errhint("Bring that node back if it is down, or fix the cause on one "
 							 "member.  The others can load a snapshot from it.")));
 			break;

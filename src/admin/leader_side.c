@@ -74,12 +74,8 @@ withdraw_request(int code, Datum arg)
 	LWLockRelease(paxos_proposer_lock);
 }
 
-/*
- * Give a request to the proposer of this server and wait for its answer.  The
- * caller holds the lock.  UNKNOWN when none came in time.
- */
-static px_change_result
-ask_proposer(px_slot base, px_bytes value, bool force, int patience_ms, px_slot *at)
+px_change_result
+paxos_configure_here(px_slot base, px_bytes value, bool force, int patience_ms, px_slot *at)
 {
 	px_usec deadline = paxos_now_us() + (px_usec) patience_ms * 1000;
 	volatile px_change_result result = PX_CHANGE_UNKNOWN;
@@ -159,7 +155,7 @@ paxos_sql_configure(PG_FUNCTION_ARGS)
 	set_configure_tag(&tag);
 	if (LockAcquire(&tag, ExclusiveLock, false, true) != LOCKACQUIRE_NOT_AVAIL)
 	{
-		result = ask_proposer(base, value, PG_GETARG_BOOL(5), patience_ms, &at);
+		result = paxos_configure_here(base, value, PG_GETARG_BOOL(5), patience_ms, &at);
 		(void) LockRelease(&tag, ExclusiveLock, false);
 	}
 

@@ -6,7 +6,7 @@
 #define PAXOS_ADMIN_MEMBER_CHANGE_H
 
 #include "acceptor/configuration.h"
-#include "core/px_base.h"
+#include "core/px_proposer.h"
 #include "net/connection.h"
 
 typedef struct PaxosMemberList
@@ -40,6 +40,13 @@ extern px_slot paxos_members_propose(const PaxosMemberList *before, PaxosMemberL
 /* In admin/add_member.c.  'replaces': a member that goes in the same change; 0: nobody. */
 extern px_node paxos_member_add(const char *conninfo, const char *name, bool voter,
 								px_node replaces);
+
+/*
+ * In admin/leader_side.c: gives a request to the proposer of this server, and waits for its answer.  Only one process at a time may.
+ * UNKNOWN when none came in time.
+ */
+extern px_change_result paxos_configure_here(px_slot base, px_bytes value, bool force,
+											 int patience_ms, px_slot *at);
 
 /* How long a call goes on trying. */
 extern px_usec paxos_change_patience(void);

@@ -10,6 +10,7 @@
 #include "utils/builtins.h"
 
 #include "acceptor/configuration.h"
+#include "base/node_ids.h"
 
 PG_FUNCTION_INFO_V1(paxos_member_conninfos);
 
@@ -24,7 +25,7 @@ paxos_member_conninfos(PG_FUNCTION_ARGS)
 	foreach (cell, paxos_node_members())
 	{
 		const PaxosMember *member = lfirst(cell);
-		Datum values[] = {Int32GetDatum(member->node), CStringGetTextDatum(member->conninfo)};
+		Datum values[] = {Int32GetDatum(paxos_shown_id(member->node)), CStringGetTextDatum(member->conninfo)};
 		bool nulls[] = {false, false};
 
 		tuplestore_putvalues(rsinfo->setResult, rsinfo->setDesc, values, nulls);

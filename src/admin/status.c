@@ -39,6 +39,7 @@
 #include "admin/cluster_key.h"
 #include "base/confidential.h"
 #include "base/database_settings.h"
+#include "base/node_ids.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
@@ -46,6 +47,7 @@
 #include "base/version.h"
 #include "command/command.h"
 #include "large_objects/rows.h"
+#include "net/connection.h"
 #include "session/queue.h"
 #include "tables/readable.h"
 #include "tables/table.h"
@@ -242,12 +244,13 @@ paxos_status(PG_FUNCTION_ARGS)
 
 	paxos_disguise("cluster id", &cluster_id, sizeof(cluster_id));
 	put_datum(&r, UUIDPGetDatum(&cluster_id));
-	put_datum(&r, Int32GetDatum(node_id));
+	/* Another node compares it with its configuration. */
+	put_datum(&r, Int32GetDatum(paxos_client_is_node() ? node_id : paxos_shown_id(node_id)));
 	put_datum(&r, Int32GetDatum(px_config_voters(&config)));
 	put_datum(&r, BoolGetDatum(px_config_is_voter(&config, node_id)));
 	put_string(&r, proposing ? px_role_name(role) : "not running");
 	put_datum(&r, BoolGetDatum(proposing && ready));
-	put_if(&r, leader != 0 && proposing, Int32GetDatum(leader));
+	put_if(&r, leader != 0 && proposing, Int32GetDatum(paxos_shown_id(leader)));
 
 	/* Its own while it stands or leads, else the highest it has promised. */
 	if (ballot == 0)
@@ -351,7 +354,7 @@ paxos_members(PG_FUNCTION_ARGS)
 				p = &peers[i];
 		}
 
-		put_datum(&r, Int32GetDatum(m->node));
+		put_datum(&r, Int32GetDatum(paxos_shown_id(m->node)));
 		put_string(&r, m->name);
 		put_datum(&r, BoolGetDatum(m->voter));
 		put_datum(&r, BoolGetDatum(m->node == self));
@@ -402,7 +405,7 @@ paxos_members(PG_FUNCTION_ARGS)
 Datum
 paxos_member_kind(PG_FUNCTION_ARGS)
 {
-	px_node node = (px_node) PG_GETARG_INT32(0);
+	px_node node = paxos_node_shown_as(PG_GETARG_INT32(0));
 	PaxosLook look = {0};
 	Row r = {0};
 

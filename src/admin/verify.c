@@ -39,6 +39,7 @@
 #include "acceptor/caller.h"
 #include "acceptor/configuration.h"
 #include "acceptor/failure_report.h"
+#include "base/node_ids.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
@@ -247,7 +248,7 @@ paxos_verify(PG_FUNCTION_ARGS)
 		Datum values[7] = {0};
 		bool nulls[7] = {false};
 
-		values[0] = Int32GetDatum(m->node);
+		values[0] = Int32GetDatum(paxos_shown_id(m->node));
 		values[1] = CStringGetTextDatum(m->name);
 		values[2] = Int64GetDatum((int64) slot);
 		nulls[3] = nulls[4] = nulls[5] = reports[i].digest == NULL;

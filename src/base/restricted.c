@@ -54,6 +54,7 @@ static const char *const names[] = {
 	"fail_command",
 	"fetch",
 	"fetch_settings",
+	"first_configuration",
 	"form_begin",
 	"form_contents",
 	"form_identity",

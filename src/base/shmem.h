@@ -334,6 +334,12 @@ typedef struct PaxosShared
 	int n_peers;
 	PaxosPeerStatus peers[PX_MAX_MEMBERS];
 
+	/* Written under the integrity lock, and read by the proposer without it: how many members have greeted for the first time. */
+	uint32 first_greetings;
+
+	/* Only the steward writes them, each in one store (base/node_ids.c). */
+	uint32 shown_ids[PX_MAX_MEMBERS];
+
 	/* One writer each, and no lock: a stale value moves the limit by some writes (acceptor/truncate.c). */
 	int witness_room_used; /* learner: percent of this witness's room that the log for absent data nodes takes */
 	px_node full_witness; /* proposer: a witness that has no more room, or 0 */

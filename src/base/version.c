@@ -44,6 +44,7 @@
 #include "miscadmin.h"
 
 #include "base/error.h"
+#include "base/node_ids.h"
 #include "base/require.h"
 #include "base/shmem.h"
 #include "base/sleep.h"
@@ -218,7 +219,7 @@ paxos_version_require_oldest(void)
 				 errmsg("cannot run DDL on a node with PostgreSQL %d while a member runs "
 						"PostgreSQL %d",
 						own, oldest),
-				 errdetail("Member %u might not be able to execute it.", node),
+				 errdetail("Member %d might not be able to execute it.", paxos_shown_id(node)),
 				 errhint("Issue the statement on a member that runs PostgreSQL %d, or upgrade all "
 						 "members first.",
 						 oldest)));

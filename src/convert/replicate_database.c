@@ -26,6 +26,7 @@
 #include "acceptor/caller.h"
 #include "base/compat.h"
 #include "base/error.h"
+#include "base/node_ids.h"
 #include "base/own_objects.h"
 #include "base/settings.h"
 #include "base/shmem.h"
@@ -125,7 +126,7 @@ set_replicated(bool replicated, PaxosCommand command)
 	slot = Max(slot, paxos_applied_here());
 	foreach (lc, paxos_ddl_await_members(slot, (px_usec) paxos_connect_timeout_ms * 1000))
 		ereport(WARNING,
-				(errmsg("node %d has not confirmed the change", lfirst_int(lc)),
+				(errmsg("node %d has not confirmed the change", paxos_shown_id(lfirst_int(lc))),
 				 errdetail("The change takes effect there when that node has caught up.")));
 }
 

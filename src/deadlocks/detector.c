@@ -25,6 +25,7 @@
 #include "utils/timestamp.h"
 
 #include "base/digest.h"
+#include "base/node_ids.h"
 #include "base/secret_hash.h"
 #include "base/shmem.h"
 #include "core/px_deadlock.h"
@@ -222,7 +223,7 @@ append_party(StringInfo text, PaxosParty party, bool capital, bool lease_numbers
 						 (int64) (party & ~PAXOS_PARTY_LEASE));
 	else
 		appendStringInfo(text, "%s %d on node %d", capital ? "Process" : "process", (int) party,
-						 paxos_party_node(party));
+						 paxos_shown_id(paxos_party_node(party)));
 }
 
 /* Of the names that users have chosen, a victim sees only that of its own request. */

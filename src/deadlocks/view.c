@@ -17,6 +17,7 @@
 #include "utils/builtins.h"
 #include "utils/timestamp.h"
 
+#include "base/node_ids.h"
 #include "base/require.h"
 #include "base/shmem.h"
 #include "deadlocks/wait_exchange.h"
@@ -82,10 +83,10 @@ add_rows(ReturnSetInfo *rsinfo, const PaxosLockWait *wait, bool sees_locks)
 	bool named = paxos_lock_wait_is_named(wait);
 	Row row;
 
-	set_column(&row, COLUMN_NODE, Int32GetDatum(paxos_party_node(wait->waiter)), true);
+	set_column(&row, COLUMN_NODE, Int32GetDatum(paxos_shown_id(paxos_party_node(wait->waiter))), true);
 	set_column(&row, COLUMN_PID, Int32GetDatum((int) wait->waiter), true);
 	set_text(&row, COLUMN_LOCKTYPE, wait->locktype);
-	set_column(&row, COLUMN_LOCK_NODE, Int32GetDatum(lock_node), lock_node != 0);
+	set_column(&row, COLUMN_LOCK_NODE, Int32GetDatum(paxos_shown_id(lock_node)), lock_node != 0);
 	set_text(&row, COLUMN_RELATION, wait->relation);
 	set_text(&row, COLUMN_OBJECT, named && !sees_locks ? "" : wait->object);
 	set_text(&row, COLUMN_MODE, wait->mode);
@@ -95,7 +96,7 @@ add_rows(ReturnSetInfo *rsinfo, const PaxosLockWait *wait, bool sees_locks)
 		PaxosParty blocker = wait->blockers[i];
 		px_node node = paxos_party_node(blocker);
 
-		set_column(&row, COLUMN_BLOCKER_NODE, Int32GetDatum(node), node != 0);
+		set_column(&row, COLUMN_BLOCKER_NODE, Int32GetDatum(paxos_shown_id(node)), node != 0);
 		set_column(&row, COLUMN_BLOCKER_PID, Int32GetDatum((int) blocker), node != 0);
 		set_column(&row, COLUMN_BLOCKER_LEASE,
 				   Int64GetDatum((int64) (blocker & ~PAXOS_PARTY_LEASE)), node == 0 && sees_locks);
@@ -113,7 +114,7 @@ paxos_lock_waits(PG_FUNCTION_ARGS)
 	InitMaterializedSRF(fcinfo, 0);
 	foreach (lc, report.missing)
 		ereport(WARNING,
-				(errmsg("lock waits on node %d are not shown", lfirst_int(lc)),
+				(errmsg("lock waits on node %d are not shown", paxos_shown_id(lfirst_int(lc))),
 				 errdetail("The node has not answered, or has more waits than it can report.")));
 	foreach (lc, paxos_wait_graph(&report))
 	{
@@ -136,7 +137,7 @@ paxos_is_blocked(PG_FUNCTION_ARGS)
 	if (PG_ARGISNULL(0))
 		PG_RETURN_NULL();
 	report = collect();
-	node = PG_ARGISNULL(1) ? paxos_shared->node_id : PG_GETARG_INT32(1);
+	node = PG_ARGISNULL(1) ? paxos_shared->node_id : paxos_node_shown_as(PG_GETARG_INT32(1));
 	foreach (lc, paxos_wait_graph(&report))
 	{
 		const PaxosLockWait *wait = lfirst(lc);

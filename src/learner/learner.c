@@ -316,6 +316,9 @@ load_snapshot(const px_acceptor *a)
 	px_slot wanted = paxos_failure_wants_snapshot();
 	bool ordered;
 
+	/* It knows a configuration that has it, and may be a voter without which nobody can lead (protocol.md § 7.1). */
+	bool needs_no_leader = membership == PAXOS_MEMBER && !paxos_learner.other_kind;
+
 	LWLockAcquire(paxos_learner_lock, LW_SHARED);
 	ordered = paxos_shared->snapshot_ordered;
 	LWLockRelease(paxos_learner_lock);
@@ -329,11 +332,11 @@ load_snapshot(const px_acceptor *a)
 	 * broken off before the leader heard of it, and when it is made again it must
 	 * find empty tables, perhaps for another number.
 	 */
-	if (paxos_learner.newcomer && a->promised == 0)
+	if (paxos_learner.newcomer && a->promised == 0 && !needs_no_leader)
 		return false;
 	if (ordered || wanted != 0 || paxos_learner.other_kind)
 		at_least = paxos_learner.committed.applied;
-	else if (paxos_learner.newcomer)
+	if (paxos_learner.newcomer && !paxos_learner.other_kind)
 	{
 		/*
 		 * Not of before its number was given: a former member whose sequences
@@ -348,9 +351,10 @@ load_snapshot(const px_acceptor *a)
 
 	/*
 	 * Whether a command of an earlier slot has failed is decided without this node, which had no
-	 * tables then.  So it must not apply such a slot itself (protocol.md § 6.3).
+	 * tables then.  So it must not apply such a slot itself (protocol.md § 6.3).  A member's
+	 * snapshot is no older than its configuration, which is enough.
 	 */
-	if (paxos_learner.newcomer && !paxos_witness)
+	if (paxos_learner.newcomer && !paxos_witness && !needs_no_leader)
 	{
 		if (joined_at == 0)
 			joined_at = a->told_chosen;

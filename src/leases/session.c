@@ -41,6 +41,7 @@
 #include "base/compat.h"
 #include "base/early_exit.h"
 #include "base/error.h"
+#include "base/node_ids.h"
 #include "base/once.h"
 #include "base/own_scan.h"
 #include "base/require.h"
@@ -558,8 +559,8 @@ paxos_session_use(bool named, int64 session)
 	if (row.connection)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("session %lld belongs to a connection to node %u", (long long) session,
-						row.node),
+				 errmsg("session %lld belongs to a connection to node %d", (long long) session,
+						paxos_shown_id(row.node)),
 				 errhint("Use paxos_session_open() for a session that several nodes can use.")));
 	paxos_kept_reserve(&row);
 	take_over(session);

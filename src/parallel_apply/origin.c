@@ -20,6 +20,7 @@
 
 #include "base/compat.h"
 #include "base/error.h"
+#include "base/node_ids.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "parallel_apply/origin.h"
@@ -83,7 +84,7 @@ poll_member(px_job_member *member, const PaxosAnnouncement *announced)
 
 	if (paxos_parallel_apply_required && reported && report.state == PX_JOB_ENDED)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("node %u could not apply the transaction", member->node),
+						errmsg("node %d could not apply the transaction", paxos_shown_id(member->node)),
 						errdetail("The transaction has been rolled back."),
 						errhint("The server log of that node has the reason.")));
 	if (ask)

@@ -10,6 +10,7 @@
 #include "utils/builtins.h"
 #include "utils/timestamp.h"
 
+#include "base/node_ids.h"
 #include "base/require.h"
 #include "base/shmem.h"
 #include "parallel_apply/state.h"
@@ -26,7 +27,7 @@ static const char *const state_names[] = {
 static void
 add_row(ReturnSetInfo *rsinfo, PaxosJob *job)
 {
-	Datum values[] = {Int32GetDatum((int32) job->origin),
+	Datum values[] = {Int32GetDatum(paxos_shown_id(job->origin)),
 					  Int32GetDatum(job->pid),
 					  CStringGetTextDatum(state_names[job->state]),
 					  Int64GetDatum((int64) pg_atomic_read_u32(&job->part)),

@@ -71,6 +71,7 @@
 #include "base/clusters.h"
 #include "base/compat.h"
 #include "base/idle_node.h"
+#include "base/places.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/version.h"
@@ -414,6 +415,7 @@ publish_reach(PaxosLife *life)
 {
 	bool connected[PX_MAX_MEMBERS] = {false};
 	bool away[PX_MAX_MEMBERS] = {false};
+	PaxosDatabasePlace place;
 	bool majority;
 
 	for (int i = 0; i < life->config.n_members; i++)
@@ -424,6 +426,10 @@ publish_reach(PaxosLife *life)
 		away[i] = !connected[i];
 	}
 	majority = px_quorum_tally(&life->config, connected, away) == PX_TALLY_WON;
+
+	/* The members of a new database are still beginning. */
+	if (!majority && paxos_place_get(paxos_cluster, &place) && !place.ready)
+		life->had_majority = false;
 	if (life->had_majority && !majority && !life->ending)
 		pg_atomic_fetch_add_u64(&paxos_shared->n_partitions, 1);
 	if (!majority && !life->ending && !life->said_partition &&
@@ -633,7 +639,14 @@ earlier(px_usec a, px_usec b)
 static px_usec
 tick_peers(PaxosLife *life)
 {
+	static uint32 greetings_seen = 0;
+	uint32 greetings = *(volatile uint32 *) &paxos_shared->first_greetings;
 	px_usec at = 0;
+
+	/* A member that has just begun has turned the first connection away, and CREATE DATABASE waits for the next. */
+	for (int i = 0; greetings != greetings_seen && i < life->n_peers; i++)
+		paxos_peer_hurry(life->peers[i], life->now);
+	greetings_seen = greetings;
 
 	for (int i = 0; i < life->n_peers; i++)
 		at = earlier(at, paxos_peer_tick(life->peers[i], life->now));

@@ -2,9 +2,11 @@
  * further.c
  *	  What is done inside of a further database, for the steward or for a session of another database.
  *
- * Its cluster begins with the server that has created it.  Every other server adds itself, as an administrator would add it: so the
- * way in is the same for one that was there, one that was down, and one that is new.  Members are told apart by their names,
- * which are those in the root.  Node ids are each cluster's own.
+ * Its cluster begins with the server that has created it (server/founding.c), and has the root's members under the root's ids
+ * (server/beginning.c, server/following.c).
+ *
+ * A database that was created while a member ran version 1.4 has ids of its own, and a root's id can be that of a former member
+ * there.  So every other server adds itself, as an administrator would add it.  Members are told apart by their addresses and names.
  *
  * No state.
  */
@@ -43,6 +45,10 @@
 #include "replicated/database.h"
 #include "replicated/own_table.h"
 #include "roles/deparse.h"
+#include "base/version.h"
+#include "server/beginning.h"
+#include "server/following.h"
+#include "server/founding.h"
 #include "server/further.h"
 #include "server/standing.h"
 #include "tables/table.h"
@@ -50,7 +56,6 @@
 PG_FUNCTION_INFO_V1(paxos_sql_admit);
 
 #define LOOK_MS 2
-#define START_US UINT64CONST(30000000)
 #define FOUNDING_US UINT64CONST(2000000)
 #define ADMIT_TIMEOUT_MS 60000
 
@@ -109,6 +114,7 @@ paxos_root_view(PaxosRootView *root)
 	root->schema_is_open =
 		paxos_server_query("SELECT 1 WHERE pg_catalog.has_schema_privilege('public', $1, 'USAGE')",
 						   1, (const char *[]){NameStr(root->schema)}) != NULL;
+	root->version = paxos_version_in_use();
 	root->self = standing.self;
 	root->first = standing.leader;
 	root->members.slot = standing.config.slot;
@@ -126,6 +132,12 @@ own_member(const PaxosRootView *root)
 	}
 	ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 					errmsg("this node is not a member of the cluster")));
+}
+
+PaxosMember *
+paxos_further_own_member(const PaxosRootView *root)
+{
+	return &paxos_members_of_root(root)->m[own_member(root) - root->members.m];
 }
 
 static PaxosDatabasePlace
@@ -157,6 +169,15 @@ own_number(void)
 			   ? query("SELECT number FROM paxos.further_database f, pg_database d"
 					   " WHERE datname = current_database() AND f.name = datname")
 			   : NULL;
+}
+
+PaxosDatabasePlace
+paxos_further_require_number(void)
+{
+	if (own_number() == NULL)
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("the database has been taken out of its cluster on this node")));
+	return place_of(paxos_cluster);
 }
 
 /* What initdb has made has lower OIDs. */
@@ -242,36 +263,17 @@ paxos_further_prepare(int cluster, const PaxosRootView *root)
 
 /* ---- founding and joining ---- */
 
-static void
-await_start(bool needs_leader)
-{
-	px_usec deadline = paxos_now_us() + START_US;
-
-	while (needs_leader ? !*(volatile bool *) &paxos_shared->reaches_leader
-						: paxos_standing_in(paxos_cluster).membership < PAXOS_NO_CLUSTER)
-	{
-		if (paxos_now_us() > deadline)
-			ereport(ERROR,
-					(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
-					 errmsg("the workers of database \"%s\" have not started", paxos_database),
-					 errhint("Check the server log, and max_worker_processes.")));
-		(void) paxos_place_start_workers(paxos_cluster);
-		PAXOS_SLEEP(LOOK_MS, "PaxosStart");
-	}
-}
-
 static char *
 found(const void *argument)
 {
-	const PaxosMember *self = own_member(&((const Task *) argument)->root);
-	const char *params[] = {paxos_conninfo_for(self->conninfo, paxos_database), self->name};
+	const PaxosRootView *root = &((const Task *) argument)->root;
+	PaxosMember *self = paxos_further_own_member(root);
 	const char *schema = quote_identifier(extension_schema());
+	int64 number = place_of(paxos_cluster).number;
 
-	await_start(false);
-	(void) paxos_server_query(
-		psprintf("SELECT %s.paxos_create_cluster(ARRAY[$1], ARRAY[$2])", schema), 2, params);
-	paxos_errand_commit();
-	await_start(true);
+	if (!paxos_has_root_ids(number))
+		self->node = 1;
+	paxos_founding_alone(self);
 
 	/* It is part of a dump, which the owner of a database must be able to take and restore.  An older one can hold secrets. */
 	if (((const Task *) argument)->anew)
@@ -285,6 +287,10 @@ found(const void *argument)
 	/* As in a superuser's session, which is what the conversion is made for. */
 	paxos_refuses_user_code = false;
 	(void) query(psprintf("SELECT %s.paxos_replicate_database()", schema));
+	paxos_errand_commit();
+
+	if (paxos_has_root_ids(number))
+		paxos_founding_share(root, number);
 	return NULL;
 }
 
@@ -324,6 +330,7 @@ paxos_sql_admit(PG_FUNCTION_ARGS)
 	paxos_require_argument(fcinfo, 0, "number");
 	paxos_require_argument(fcinfo, 2, "name");
 	paxos_require_argument(fcinfo, 3, "voter");
+	paxos_refuse_own_id();
 	await_founding();
 	if (!paxos_place_get(paxos_cluster, &place) || place.number != PG_GETARG_INT64(0) ||
 		!paxos_database_replicated())
@@ -398,16 +405,14 @@ join(const void *argument)
 {
 	const Task *task = argument;
 
-	if (own_number() == NULL)
-		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("the database has been taken out of its cluster on this node")));
+	(void) paxos_further_require_number();
 	if (task->anew)
 	{
 		find_sponsor(&task->root, true);
 		paxos_leave_here(false);
 		paxos_errand_commit();
 	}
-	await_start(false);
+	paxos_founding_await_workers();
 	find_sponsor(&task->root, false);
 	return NULL;
 }
@@ -469,6 +474,8 @@ align(const void *argument)
 	paxos_members_now(&before);
 	if (before.slot != task->base)
 		return "";
+	if (paxos_has_root_ids(place_of(paxos_cluster).number))
+		return paxos_follow_root(&before, &task->root) ? "" : NULL;
 	wanted = before;
 	for (int i = 0; i < wanted.n; i++)
 	{

@@ -15,11 +15,14 @@
 #include "utils/inval.h"
 #include "utils/syscache.h"
 
+#include "acceptor/configuration.h"
 #include "base/alarm.h"
 #include "base/node_connections.h"
+#include "base/node_ids.h"
 #include "base/places.h"
 #include "base/settings.h"
 #include "replicated/closed.h"
+#include "net/connection.h"
 #include "server/standing.h"
 
 /* Of the root, the steward, PostgreSQL's launcher, and two errands. */
@@ -90,6 +93,51 @@ paxos_standing_in(int cluster)
 			   (!paxos_place_get(cluster, &place) || place.ready);
 	read_alarms(cluster, &s);
 	return s;
+}
+
+PaxosPeerStatus
+paxos_peer_in(int cluster, px_node node)
+{
+	const PaxosShared *shared = paxos_shared_of(cluster);
+	PaxosPeerStatus peer = {0};
+
+	LWLockAcquire(paxos_lock_of(cluster, PAXOS_LWLOCK_PROPOSER), LW_SHARED);
+	for (int i = 0; i < shared->n_peers; i++)
+	{
+		if (shared->peers[i].node == node)
+			peer = shared->peers[i];
+	}
+	LWLockRelease(paxos_lock_of(cluster, PAXOS_LWLOCK_PROPOSER));
+	return peer;
+}
+
+void
+paxos_match_ids(int cluster, const char *database)
+{
+	PaxosStanding s = paxos_standing_in(cluster);
+	px_node self = paxos_standing_in(PAXOS_ROOT).self;
+	px_node members[PX_MAX_MEMBERS];
+	px_node in_root[PX_MAX_MEMBERS];
+	int n = 0;
+	ListCell *lc;
+
+	foreach (lc, paxos_node_members())
+	{
+		const PaxosMember *r = lfirst(lc);
+		uint32 address = paxos_conninfo_hash(paxos_conninfo_for(r->conninfo, database));
+		px_node node = r->node == self ? s.self : 0;
+
+		for (int i = 0; node == 0 && i < s.config.n_members; i++)
+		{
+			if (paxos_peer_in(cluster, s.config.members[i].node).conninfo_hash == address)
+				node = s.config.members[i].node;
+		}
+		if (node == 0)
+			continue;
+		members[n] = node;
+		in_root[n++] = r->node;
+	}
+	paxos_shown_ids_set(cluster, members, in_root, n);
 }
 
 int

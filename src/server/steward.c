@@ -42,6 +42,8 @@
 #include "base/sleep.h"
 #include "base/worker.h"
 #include "roles/order.h"
+#include "server/beginning.h"
+#include "server/founding.h"
 #include "server/root.h"
 #include "server/standing.h"
 #include "session/wait.h"
@@ -236,6 +238,33 @@ join(Case *c, bool anew)
 	paxos_place_update(c->cluster, &c->place);
 }
 
+/*
+ * For a database that has the root's ids.  A server that has got a new one may still lead there under its old one, and must then
+ * hand the database to the others first.  The read index proves that the root's members do not know more of this node than it does.
+ */
+static void
+begin_if_due(const Case *c, const PaxosStanding *s)
+{
+	bool is_recorded = s->membership >= PAXOS_FORMING && s->self == root.self;
+	PaxosRootView *view;
+
+	if ((is_recorded && s->membership != PAXOS_FORMING) || (s->usable && s->leader == s->self))
+		return;
+	if (!is_recorded)
+		paxos_beginning_require_first(c->row, root.self);
+	paxos_wait_applied(paxos_wait_read_index());
+	view = root_view(c->row);
+	if (view->self != root.self)
+		return;
+	if (!is_recorded)
+		paxos_beginning_record(c->cluster, view);
+	paxos_beginning_note(c->row->number, root.self);
+	commit();
+	begin();
+	paxos_beginning_finish(c->cluster, view);
+	busy = true;
+}
+
 /* Its configuration is read before the root's, or a member that has just joined both would be taken for a stranger. */
 static void
 align(const Case *c, const PaxosStanding *s)
@@ -316,7 +345,9 @@ tend(Case *c)
 
 	/* A node that is quarantined gives up its tables only if an administrator has decided that for the root. */
 	s = paxos_standing_in(c->cluster);
-	if (s.membership == PAXOS_NO_CLUSTER ||
+	if (paxos_has_root_ids(c->row->number) && s.membership >= PAXOS_NO_CLUSTER)
+		begin_if_due(c, &s);
+	else if (s.membership == PAXOS_NO_CLUSTER ||
 		(s.membership == PAXOS_JOINING && paxos_now_us() > c->memo->joined_at + JOINING_US))
 		join(c, false);
 	else if (s.membership == PAXOS_REMOVED ||
@@ -332,10 +363,10 @@ tend(Case *c)
 	busy |= !s.has_data && paxos_now_us() < c->memo->unusable_since + ALARM_US;
 	if (!s.usable)
 		return;
-	if (s.leader == s.self)
-		align(c, &s);
 	release_stale_fence(c);
 	send_privileges(c->cluster, c->place.database);
+	if (s.leader == s.self)
+		align(c, &s);
 }
 
 /* ---- a database goes ---- */
@@ -404,6 +435,7 @@ remove_database(Case *c, PaxosFate fate)
 		paxos_further_give_back(c->cluster);
 	else
 		drop(c);
+	paxos_beginning_forget(c->place.number);
 	release(c);
 }
 
@@ -412,16 +444,9 @@ remove_database(Case *c, PaxosFate fate)
 static bool
 is_founder_gone(const Case *c)
 {
-	bool connected = false;
-
 	if (c->row->origin == root.self)
 		return true; /* a session at work would own the place */
-	LWLockAcquire(paxos_proposer_lock, LW_SHARED);
-	for (int i = 0; i < paxos_shared->n_peers; i++)
-		connected |=
-			paxos_shared->peers[i].node == c->row->origin && paxos_shared->peers[i].connected;
-	LWLockRelease(paxos_proposer_lock);
-	if (connected || root.leader != root.self)
+	if (paxos_peer_in(PAXOS_ROOT, c->row->origin).connected || root.leader != root.self)
 		c->memo->gone_since = 0;
 	else if (c->memo->gone_since == 0)
 		c->memo->gone_since = paxos_now_us();
@@ -435,6 +460,8 @@ look_after(Case *c)
 	PaxosFate fate;
 
 	busy |= owned;
+	if (c->cluster >= 0 && !paxos_has_root_ids(c->place.number))
+		paxos_match_ids(c->cluster, NameStr(c->place.name));
 	if (owned && (c->row == NULL || c->row->state != PAXOS_LISTED_READY))
 		return;
 

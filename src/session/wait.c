@@ -30,6 +30,7 @@
 #include "base/confidential.h"
 #include "base/early_exit.h"
 #include "base/error.h"
+#include "base/node_ids.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
@@ -171,8 +172,8 @@ paxos_why_undecided(void)
 			ready ? "This node leads, but a majority of the members does not answer in time."
 				  : "This node has just become leader and is not ready yet.");
 	if (!connected)
-		return psprintf("The leader, node %u, cannot be reached from this node.", leader);
-	return psprintf("The leader, node %u, did not answer in time.", leader);
+		return psprintf("The leader, node %d, cannot be reached from this node.", paxos_shown_id(leader));
+	return psprintf("The leader, node %d, did not answer in time.", paxos_shown_id(leader));
 }
 
 /* A process that is exiting ignores further requests, so nothing could end its wait. */

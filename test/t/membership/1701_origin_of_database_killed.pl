@@ -66,20 +66,32 @@ $n1->sql(q{SELECT paxos_transfer_leadership('node1')});
 	kill_and_check('CREATE: after the row', $statement, 0);
 }
 {
-	my @held = hold_stewards($n1, $n2);
-	my $statement = begin('CREATE DATABASE d');
-	await_row($n3, 'applied > 1');
-	kill_and_check('CREATE: after the founding', $statement, 0, @held);
+	my ($statement, $proposer, $origin) = begin_unlisted();
+	PaxosCluster::stand_still($origin);
+	kill 'CONT', $proposer;
+	await_row($n1, q{state = 'creating'});
+
+	# The conversion waits for open transactions.
+	my $session = $n3->session(database => 'd', name => 'paxosctl');
+	$session->query('BEGIN');
+	kill 'CONT', $origin;
+	await_row($n3, 'members = 1 AND applied > 1');
+	kill_and_check('CREATE: in the cluster of one', $statement, 0);
 }
 {
 	my @held = hold_stewards($n1, $n2);
 	my $statement = begin('CREATE DATABASE d');
-	await_row($n3, 'applied > 1');
-	$n3->poll_sql(q{SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'paxos errand'}, 0);
+	await_row($n3, 'voters = 3');
+	kill_and_check('CREATE: after the root\'s configuration', $statement, 0, @held);
+}
+{
+	my @held = hold_stewards($n1, $n2);
+	my $statement = begin('CREATE DATABASE d');
+	await_row($n3, 'voters = 3');
 	PaxosCluster::stand_still(origin());
 	kill 'CONT', @held;
-	await_row($n3, 'voters = 3');
-	kill_and_check('CREATE: after the others have joined', $statement, 0);
+	await_row($_, 'applied > 0') for $n1, $n2;
+	kill_and_check('CREATE: after the others have loaded it', $statement, 0);
 }
 {
 	hold_stewards($n3);

@@ -1,0 +1,47 @@
+# A voter without tables, and a witness, are no copy of a further database (src/server/founding.c, src/server/following.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use PaxosServer;
+use Test::More;
+
+my $c = whole_cluster(room => 2);
+my ($n1, $n2, $n3) = $c->nodes;
+$n1->sql(q{SELECT paxos_transfer_leadership('node1'); CREATE DATABASE d});
+my @d = (database => 'd');
+$n1->sql('CREATE TABLE t AS SELECT 1 AS v', @d);
+my $voters = q{SELECT string_agg(node_id::text, ' ' ORDER BY node_id) FROM paxos.members WHERE voter};
+
+sub leave
+{
+	my ($node) = @_;
+	$n1->sql("SELECT paxos_remove_member('node$node->{number}')");
+	$node->sql('SELECT paxos_leave_cluster(true)');
+	return;
+}
+sub add { my ($node) = @_; $n1->sql("SELECT paxos_add_member('" . $node->member_conninfo . "', 'node$node->{number}')"); }
+
+# ---- the root has a new voter that lacks the database ----
+leave($_) for $n2, $n3;
+my $steward = steward_of($n2);
+PaxosCluster::stand_still($steward);
+add($n2);
+$n1->poll_sql($voters, '1 4');
+$n1->poll_sql(q{SELECT problem ~ 'keeps its voters' FROM paxos.databases WHERE name = 'd'});
+is($n1->sql("INSERT INTO t VALUES (2); $voters", @d), '1', 'a database waits for a voter that it would depend on');
+kill 'CONT', $steward;
+await_in($n2, 'd', $voters, '1 4');
+
+# ---- a witness ----
+$n3->conf('paxos.witness = on');
+$n3->restart;
+add($n3);
+await_in($n1, 'd', $voters, '1 4 5');
+$n2->stop;
+$n1->fails('CREATE DATABASE e', '57P03', qr/too few data nodes/, 'a new database needs a second data node beside a witness');
+$n2->start;
+await_databases('d', $c->nodes);
+$n3->stop;
+is($n1->try('CREATE DATABASE e')->{err}, '', 'but not the witness');
+
+done_testing();
