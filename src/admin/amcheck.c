@@ -204,8 +204,8 @@ static void
 put_result(ReturnSetInfo *rsinfo, const PaxosMemberCall *call, Oid relid)
 {
 	bool is_known = call->message == NULL;
-	Datum values[] = {Int32GetDatum(paxos_shown_id(call->member->node)), CStringGetTextDatum(call->member->name),
-					  ObjectIdGetDatum(relid), 0, 0};
+	Datum values[] = {Int32GetDatum(paxos_shown_id(call->member->node)),
+					  CStringGetTextDatum(call->member->name), ObjectIdGetDatum(relid), 0, 0};
 	bool nulls[] = {false, false, false, !is_known, false};
 
 	if (is_known && call->values[0] == NULL)

@@ -151,23 +151,24 @@ raise_refusal(px_slot slot, px_order_result result, px_node node)
 					 errhint("See the columns slot and detail in paxos.alarms.")));
 			break;
 		case PX_ORDER_APPLIED:
-			ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-							errmsg("cannot fail a command that node %d has applied", paxos_shown_id(node)),
-							errhint("Fix the cause on this node, or call paxos_resync() here.")));
-			break;
-		case PX_ORDER_PENDING:
-			ereport(
-				ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("node %d has not reported a failure at slot " UINT64_FORMAT, paxos_shown_id(node), slot),
-				 errdetail("It is still working."), errhint("Wait for that node, or stop it.")));
-			break;
-		case PX_ORDER_WRITE_SET:
 			ereport(ERROR,
 					(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-					 errmsg("cannot fail a transaction that node %d may have committed", paxos_shown_id(node)),
-					 errhint("Bring that node back if it is down, or fix the cause on one "
-							 "member.  The others can load a snapshot from it.")));
+					 errmsg("cannot fail a command that node %d has applied", paxos_shown_id(node)),
+					 errhint("Fix the cause on this node, or call paxos_resync() here.")));
+			break;
+		case PX_ORDER_PENDING:
+			ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+							errmsg("node %d has not reported a failure at slot " UINT64_FORMAT,
+								   paxos_shown_id(node), slot),
+							errdetail("It is still working."),
+							errhint("Wait for that node, or stop it.")));
+			break;
+		case PX_ORDER_WRITE_SET:
+			ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+							errmsg("cannot fail a transaction that node %d may have committed",
+								   paxos_shown_id(node)),
+							errhint("Bring that node back if it is down, or fix the cause on one "
+									"member.  The others can load a snapshot from it.")));
 			break;
 		case PX_ORDER_NO_MAJORITY:
 			ereport(ERROR,

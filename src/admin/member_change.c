@@ -130,7 +130,8 @@ paxos_members_find(PaxosMemberList *members, const char *who)
 		if (strcmp(members->m[i].name, who) == 0)
 			return &members->m[i];
 	for (int i = 0; i < members->n; i++)
-		if (strcmp(psprintf("%d", paxos_shown_id(members->m[i].node)), who[0] == '#' ? who + 1 : who) == 0)
+		if (strcmp(psprintf("%d", paxos_shown_id(members->m[i].node)),
+				   who[0] == '#' ? who + 1 : who) == 0)
 			return &members->m[i];
 	ereport(ERROR, (errcode(ERRCODE_UNDEFINED_OBJECT), errmsg("no member is called \"%s\"", who),
 					errhint("Pass a name or a node id from paxos.members.")));

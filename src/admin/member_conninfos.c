@@ -25,7 +25,8 @@ paxos_member_conninfos(PG_FUNCTION_ARGS)
 	foreach (cell, paxos_node_members())
 	{
 		const PaxosMember *member = lfirst(cell);
-		Datum values[] = {Int32GetDatum(paxos_shown_id(member->node)), CStringGetTextDatum(member->conninfo)};
+		Datum values[] = {Int32GetDatum(paxos_shown_id(member->node)),
+						  CStringGetTextDatum(member->conninfo)};
 		bool nulls[] = {false, false};
 
 		tuplestore_putvalues(rsinfo->setResult, rsinfo->setDesc, values, nulls);

@@ -404,8 +404,9 @@ px_elect_peer_down(px_proposer *p, px_peer *peer)
 static bool
 fit_to_lead(const px_proposer *p, const px_peer *peer)
 {
-	return peer->voter && peer->up && peer->open && peer->next != 0 && !lacks_tables(p, peer->applied) &&
-		   peer->node != p->params.self && (!p->leaving || peer->config >= p->config.slot) &&
+	return peer->voter && peer->up && peer->open && peer->next != 0 &&
+		   !lacks_tables(p, peer->applied) && peer->node != p->params.self &&
+		   (!p->leaving || peer->config >= p->config.slot) &&
 		   p->now < peer->answered_at + p->params.election_timeout_us;
 }
 

@@ -83,7 +83,8 @@ add_rows(ReturnSetInfo *rsinfo, const PaxosLockWait *wait, bool sees_locks)
 	bool named = paxos_lock_wait_is_named(wait);
 	Row row;
 
-	set_column(&row, COLUMN_NODE, Int32GetDatum(paxos_shown_id(paxos_party_node(wait->waiter))), true);
+	set_column(&row, COLUMN_NODE, Int32GetDatum(paxos_shown_id(paxos_party_node(wait->waiter))),
+			   true);
 	set_column(&row, COLUMN_PID, Int32GetDatum((int) wait->waiter), true);
 	set_text(&row, COLUMN_LOCKTYPE, wait->locktype);
 	set_column(&row, COLUMN_LOCK_NODE, Int32GetDatum(paxos_shown_id(lock_node)), lock_node != 0);

@@ -83,10 +83,11 @@ poll_member(px_job_member *member, const PaxosAnnouncement *announced)
 	bool waits = px_job_poll(member, reported ? &report : NULL, paxos_now_us(), idle_us, &ask);
 
 	if (paxos_parallel_apply_required && reported && report.state == PX_JOB_ENDED)
-		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("node %d could not apply the transaction", paxos_shown_id(member->node)),
-						errdetail("The transaction has been rolled back."),
-						errhint("The server log of that node has the reason.")));
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("node %d could not apply the transaction", paxos_shown_id(member->node)),
+				 errdetail("The transaction has been rolled back."),
+				 errhint("The server log of that node has the reason.")));
 	if (ask)
 		paxos_job_request(member->node, announced);
 	return waits && (paxos_parallel_apply_required || paxos_is_fit(member->node));

@@ -138,7 +138,8 @@ ask_member(const PaxosMember *member, const char *const *params, px_usec deadlin
 
 	while (conn != NULL)
 	{
-		PGresult *result = paxos_conn_query(conn, QUESTION, 3, params, PAXOS_FORM_TIMEOUT_MS, &error);
+		PGresult *result =
+			paxos_conn_query(conn, QUESTION, 3, params, PAXOS_FORM_TIMEOUT_MS, &error);
 		bool failed = result == NULL;
 
 		answered = !failed && PQntuples(result) == 1 && !PQgetisnull(result, 0, 0);

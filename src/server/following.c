@@ -146,8 +146,9 @@ paxos_follow_root(const PaxosMemberList *before, const PaxosRootView *root)
 	if (!can_take_over(wanted))
 		wanted = with_present_voters(before, wanted);
 	if (are_same(wanted, before))
-		ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
-						errmsg("it keeps its voters until enough of the new ones have its tables")));
+		ereport(ERROR,
+				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
+				 errmsg("it keeps its voters until enough of the new ones have its tables")));
 	wanted->slot = before->slot;
 	wanted->highest_node = before->highest_node;
 	paxos_note_versions_of_root(root);

@@ -45,7 +45,7 @@
 /* For a majority, while no snapshot is being sent. */
 #define NO_PROGRESS_US UINT64CONST(60000000)
 
-#define TABLES_QUERY                                                                            \
+#define TABLES_QUERY                                                                                 \
 	"SELECT durable > 0, pg_catalog.current_setting('paxos.witness')::bool FROM paxos.node_status()" \
 	" WHERE cluster_id = $1::uuid AND state = 'member'"
 
@@ -143,7 +143,8 @@ store_configuration(const PaxosMemberList *members)
 
 		if (config.slot != 0)
 			return config;
-		if (paxos_configure_here(0, value, true, paxos_election_timeout_ms, &slot) != PX_CHANGE_DONE)
+		if (paxos_configure_here(0, value, true, paxos_election_timeout_ms, &slot) !=
+			PX_CHANGE_DONE)
 			await_start(began);
 	}
 }

@@ -348,7 +348,7 @@ tend(Case *c)
 	if (paxos_has_root_ids(c->row->number) && s.membership >= PAXOS_NO_CLUSTER)
 		begin_if_due(c, &s);
 	else if (s.membership == PAXOS_NO_CLUSTER ||
-		(s.membership == PAXOS_JOINING && paxos_now_us() > c->memo->joined_at + JOINING_US))
+			 (s.membership == PAXOS_JOINING && paxos_now_us() > c->memo->joined_at + JOINING_US))
 		join(c, false);
 	else if (s.membership == PAXOS_REMOVED ||
 			 (s.membership == PAXOS_FENCED && c->place.root_node != root.self))

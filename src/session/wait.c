@@ -172,7 +172,8 @@ paxos_why_undecided(void)
 			ready ? "This node leads, but a majority of the members does not answer in time."
 				  : "This node has just become leader and is not ready yet.");
 	if (!connected)
-		return psprintf("The leader, node %d, cannot be reached from this node.", paxos_shown_id(leader));
+		return psprintf("The leader, node %d, cannot be reached from this node.",
+						paxos_shown_id(leader));
 	return psprintf("The leader, node %d, did not answer in time.", paxos_shown_id(leader));
 }
 

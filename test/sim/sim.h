@@ -838,8 +838,8 @@ typedef struct sim_node
 	size_t memory_bytes;
 	px_slot begun_at; /* it knew the configuration of this slot before it had tables */
 	px_usec loads_at; /* and its snapshot takes until then */
-	bool witness;   /* it has no tables to show or to give */
-	px_slot loaded; /* the slot of the last snapshot that it began to store */
+	bool witness;     /* it has no tables to show or to give */
+	px_slot loaded;   /* the slot of the last snapshot that it began to store */
 	px_proposer_params params;
 	uint64_t tick_gen;
 	bool wake_scheduled;
@@ -1178,10 +1178,10 @@ typedef struct sim_world
 	uint64_t max_steps;
 	sim_phase phase;
 	int n_nodes;
-	px_config config; /* formed with */
-	bool further;         /* a further database: new members vote before they have tables */
+	px_config config;      /* formed with */
+	bool further;          /* a further database: new members vote before they have tables */
 	px_config root_config; /* its second configuration */
-	bool changing;    /* it changes */
+	bool changing;         /* it changes */
 	bool read_leases;
 	px_usec wish_period_us;             /* how often nodes decide anew whether they want one */
 	px_slot known_chosen;               /* the last slot that any node has known to be chosen */

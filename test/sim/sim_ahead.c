@@ -26,8 +26,8 @@ ahead_begin(sim_node *n)
 	px_slot slot = n->visible.tables.applied + 1;
 	px_entry entry;
 
-	if (!n->journals || config_lacks_tables(n) || n->acceptor.chosen >= slot || slot == n->ahead_tried ||
-		n->fetch_request != 0 || set_turn_lasts(n) || !anyone_waits(n) ||
+	if (!n->journals || config_lacks_tables(n) || n->acceptor.chosen >= slot ||
+		slot == n->ahead_tried || n->fetch_request != 0 || set_turn_lasts(n) || !anyone_waits(n) ||
 		!journal_proposed(n, slot, &entry))
 		return;
 	n->ahead_tried = slot;

@@ -1697,7 +1697,8 @@ apply_some(sim_node *n, sim_blob *ahead)
 
 	if (n->lock_until > W->now)
 		return;
-	if (upto < s || n->acceptor.config.n_members == 0 || config_lacks_tables(n) || !amnesia_votes(n) || set_turn_lasts(n))
+	if (upto < s || n->acceptor.config.n_members == 0 || config_lacks_tables(n) ||
+		!amnesia_votes(n) || set_turn_lasts(n))
 		return;
 	set_load_window(n);
 	memset(&a, 0, sizeof(a));

@@ -72,7 +72,7 @@ $n1->sql(q{SELECT paxos_transfer_leadership('node1')});
 	await_row($n1, q{state = 'creating'});
 
 	# The conversion waits for open transactions.
-	my $session = $n3->session(database => 'd', name => 'paxosctl');
+	my $session = do { local $ENV{PGAPPNAME} = 'paxos node'; $n3->session(database => 'd') };
 	$session->query('BEGIN');
 	kill 'CONT', $origin;
 	await_row($n3, 'members = 1 AND applied > 1');

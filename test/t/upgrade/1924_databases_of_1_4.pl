@@ -29,9 +29,11 @@ for my $n ($c->nodes)
 	is(everywhere('SELECT count(*) FROM t', @old), "$rows $rows $rows", "node $n->{number} is upgraded, and all nodes write");
 	await_in($_, 'old', 'SELECT count(*) FROM paxos.cluster WHERE error IS NULL', 3) for $n1, $n3;
 	next if $n != $n2;
+	$n3->stop;
+	$c->await_followers;
 	$n2->sql('CREATE DATABASE mixed');
 	$names = 'mixed old';
-	is(everywhere('SELECT voters FROM paxos.status', database => 'mixed'), '3 3 3', 'beside a member of 1.4, a database is founded as there');
+	is($n2->sql('SELECT node_id FROM paxos.node', database => 'mixed'), 1, 'while a member runs 1.4, a database gets ids of its own');
 }
 is(everywhere('SELECT node_id FROM paxos.node', @old), $stored_ids, 'the stored ids stay');
 
@@ -50,12 +52,12 @@ for my $name (qw(old new))
 	  for 'members WHERE NOT witness', 'cluster';
 	await_in($n2, $name, q{SELECT s.leader = m.node_id FROM paxos.status s, paxos.members m WHERE m.role = 'leader'});
 
-	my $holder = $n3->session(@in, name => 'holder');
+	my $holder = $n3->session(@in);
 	$holder->query('BEGIN; UPDATE item SET n = 1');
 	my $waiter = $n1->start_sql('UPDATE item SET n = 2', @in);
 	await_in($n2, $name, 'SELECT count(*) FROM paxos.lock_waits', 1);
 	is($n2->sql('SELECT node, blocker_node, paxos_is_blocked(pid, node) FROM paxos.lock_waits', @in), '1|3|t', "$name: paxos.lock_waits");
-	is($n2->sql(q{SELECT node, paxos_terminate_backend(node, pid) FROM paxos.stat_activity WHERE application_name = 'holder'}, @in),
+	is($n2->sql("SELECT node, paxos_terminate_backend(node, pid) FROM paxos.stat_activity WHERE pid = $holder->{pid}", @in),
 		'3|t', "$name: paxos.stat_activity and a signal");
 	is($n1->finish_sql($waiter)->{sqlstate}, '00000', '... which ends the blocker');
 }

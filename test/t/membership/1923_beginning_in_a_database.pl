@@ -41,7 +41,8 @@ for my $step (1 .. 3)
 	my $node_brake;
 	if ($step == 2)
 	{
-		$node_brake = $n3->session(@d, name => 'paxosctl');
+		local $ENV{PGAPPNAME} = 'paxos node';    # no client gets in yet
+		$node_brake = $n3->session(@d);
 		$node_brake->query('BEGIN; LOCK paxos.node IN SHARE MODE');
 		$row_brake->end;
 		await_lock('errand');
