@@ -52,6 +52,7 @@
 #include "keyed/submit.h"
 #include "replicated/database.h"
 #include "roles/other_database.h"
+#include "server/founding.h"
 #include "server/root.h"
 #include "server/standing.h"
 #include "server/statements.h"
@@ -167,10 +168,7 @@ take_place(Making *m)
 	px_usec deadline = paxos_now_us() + PATIENCE_US;
 	int room = paxos_room_for_databases(m->root.members.n);
 
-	if (!pg_strong_random(&m->place.number, sizeof(m->place.number)))
-		ereport(ERROR,
-				(errcode(ERRCODE_INTERNAL_ERROR), errmsg("could not generate random values")));
-	m->place.number = (m->place.number & PG_INT64_MAX) | 1;
+	m->place.number = paxos_founding_number(&m->root);
 	m->place.root_node = m->root.self;
 	m->place.founder = true;
 	for (;;)
@@ -316,7 +314,8 @@ make(void *arg)
 		require_no_sessions(m);
 	reachable = paxos_root_list(m->cluster);
 	paxos_further_found(m->cluster, &m->root, paxos_further_prepare(m->cluster, &m->root));
-	await_voters(m, reachable);
+	if (!paxos_has_root_ids(m->place.number))
+		await_voters(m, reachable);
 }
 
 /* After an error of PostgreSQL's statement, the transaction can hold locks that the steward needs. */
