@@ -76,6 +76,7 @@
 #include "roles/replicated.h"
 #include "sequences/ordered_catalog.h"
 #include "sequences/owned_apply.h"
+#include "server/beginning.h"
 #include "server/whole.h"
 #include "session/wait.h"
 #include "session/yield.h"
@@ -628,6 +629,7 @@ paxos_rejoin(PG_FUNCTION_ARGS)
 		ereport(ERROR, (errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
 						errmsg("paxos_rejoin() cannot run inside a transaction block"),
 						errhint("Call it as a single statement, without BEGIN.")));
+	paxos_refuse_own_id();
 	if (own_membership() == PAXOS_MEMBER)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 						errmsg("this node is a member of its cluster"),
