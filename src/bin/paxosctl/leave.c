@@ -225,12 +225,55 @@ rejoin_further_step(const void *database)
 		execute_further(server.conn, database, sql);
 }
 
+static void
+plan_rejoin(void)
+{
+	plan_add(rejoin_step, NULL, "drop the consensus tables of %s, and join again as a new node",
+			 all_databases_text());
+}
+
+/* Unless version 1.4 has founded the database, the server has one id there and in the root, and needs a new one. */
+static bool
+needs_new_id_in(const char *database)
+{
+	return is_quarantined_in(database) &&
+		   query_is_true(server.conn,
+						 "SELECT number % 2 = 0 FROM paxos.server_database WHERE name = $1",
+						 PARAMETERS(database));
+}
+
+static void
+plan_new_id(void)
+{
+	const Cluster *cluster = survey_cluster();
+
+	for (const Cluster *c = cluster; c != NULL; c = c->next)
+	{
+		const char *why = why_not_removable_from(c, own_member(c));
+
+		if (why != NULL)
+			fail(EXIT_ERROR, format("In database \"%s\": %s", c->database, why),
+				 "Run \"paxosctl doctor\".", "this node cannot remove itself from the cluster");
+	}
+	plan_add(remove_step, own_member(cluster)->name, "remove member \"%s\" from the cluster",
+			 own_member(cluster)->name);
+	plan_rejoin();
+}
+
 /* The root works, but these can be quarantined on their own. */
 static void
 plan_further_rejoins(void)
 {
 	PGresult *further = further_databases(server.conn);
 
+	for (int i = 0; i < PQntuples(further); i++)
+	{
+		if (needs_new_id_in(field(further, i, "name")))
+		{
+			plan_new_id();
+			return;
+		}
+	}
 	for (int i = 0; i < PQntuples(further); i++)
 	{
 		const char *name = field(further, i, "name");
@@ -281,8 +324,7 @@ command_rejoin(void)
 			 open_hint("A new member needs an empty server, and \"paxosctl join\"."),
 			 "another server runs at this member's address");
 	if (equal(state, "fenced") || equal(state, "removed"))
-		plan_add(rejoin_step, NULL, "drop the consensus tables of %s, and join again as a new node",
-				 all_databases_text());
+		plan_rejoin();
 	else
 		plan_further_rejoins();
 	plan_add(wait_step, NULL, "wait until this node has the cluster's data");
