@@ -29,7 +29,7 @@ decide peers => qw(
   configure deliver_messages describe_roles fetch form_begin form_contents form_identity form_lock form_probe form_reach
   form_record form_unlock forward forward_batches greet hand_over introduce is_instance join_record pre_vote
   prepare readmit sequence_next snapshot_objects snapshot_open snapshot_parts snapshot_read transfer try_statement verified
-  check_setting fetch_settings shared_settings admit await_database check_drop database_room
+  check_setting fetch_settings shared_settings admit await_database check_drop database_room first_configuration
   await_lockers build_index check_storage verify_prepare verify_read);
 
 # Anybody may call these, but with these arguments they need a privilege on something else.
