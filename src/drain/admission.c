@@ -16,6 +16,10 @@
  * "paxosctl run" sets paxos.closed in a configuration file, because it must close the server before there is a database, and
  * until a majority of the peers votes.  That refuses logins to all databases.
  *
+ * Nor may a node judge a login by roles or databases that are outdated.  On a replicated server, a login therefore waits like a
+ * read, and gets 57P03 if the node cannot catch up.  Operators and monitors do not, nor does a client that chooses its own
+ * paxos.read_consistency: roles/login.c checks those again later.  In a replicated database, only a login that would fail waits.
+ *
  * Invariant: 57P03 is never the answer to a statement that has sent a command, which may have taken effect.
  *
  * State: of this process.
@@ -29,6 +33,8 @@
 #include "storage/ipc.h"
 #include "utils/acl.h"
 #include "utils/guc_tables.h"
+#include "utils/inval.h"
+#include "utils/snapmgr.h"
 
 #include "base/catalog_scan.h"
 #include "base/clusters.h"
@@ -43,9 +49,11 @@
 #include "guard/reserve.h"
 #include "hooks/login_triggers.h"
 #include "net/connection.h"
+#include "reads/availability.h"
 #include "replicated/closed.h"
 #include "replicated/database.h"
 #include "replicated/server.h"
+#include "roles/login.h"
 #include "session/wait.h"
 #include "tables/damage.h"
 #include "writeset/commit.h"
@@ -204,22 +212,12 @@ check_place(const Port *port, int cluster, int status)
 }
 
 /* Roles come with the data, so a client that fails to authenticate must try its next host, too. */
-void
-paxos_admission_at_login(const Port *port, int status)
+static void
+check_open(const Port *port, int status)
 {
-	int cluster;
+	bool damaged = is_damaged() && paxos_login_was_replicated();
 	Oid role;
-	bool damaged;
 
-	if (status == STATUS_EOF || port->database_name[0] == '\0')
-		return;
-	is_logging_in = true;
-	is_dump = strncmp(paxos_client_application(), "pg_dump", strlen("pg_dump")) == 0;
-	cluster = paxos_cluster_use_database(port->database_name);
-	check_place(port, cluster, status);
-	if (cluster >= 0)
-		mark = paxos_mark_of(cluster);
-	damaged = is_damaged() && paxos_login_was_replicated();
 	if (!paxos_closed_setting && !damaged &&
 		(mark == NULL || pg_atomic_read_u64(mark) > PAXOS_MARK_CLOSED))
 		return;
@@ -232,6 +230,121 @@ paxos_admission_at_login(const Port *port, int status)
 		await_mark();
 	if (paxos_closed_setting || damaged || trouble() == LACKS_DATA)
 		refuse(status != STATUS_OK);
+}
+
+/* ---- logins on a node that lags ---- */
+
+/* A server that is joining has no listing yet, and one that is starting has not read it. */
+static bool
+may_lack_databases(void)
+{
+	PaxosListing listing;
+	PaxosMembership membership = *(volatile PaxosMembership *) &paxos_shared->membership;
+
+	if (paxos_n_places == 0 || paxos_database_at_login(paxos_database) == NULL)
+		return false;
+	if (membership == PAXOS_NO_EXTENSION || membership == PAXOS_NO_CLUSTER)
+		return paxos_is_closed();
+	return !paxos_listing_copy(&listing) || listing.whole || paxos_takes_part(membership);
+}
+
+/* The options are not processed before the authentication is over. */
+static bool
+chooses_consistency(const Port *port)
+{
+	static const char name[] = "paxos.read_consistency";
+	ListCell *lc;
+
+	foreach (lc, port->guc_options)
+	{
+		if (pg_strcasecmp(lfirst(lc), name) == 0)
+			return true;
+	}
+	return port->cmdline_options != NULL && strstr(port->cmdline_options, name) != NULL;
+}
+
+static bool
+must_be_current(const Port *port, int cluster, Oid role)
+{
+	if (RecoveryInProgress() || IsBinaryUpgrade || !IsUnderPostmaster || claims_to_be_ours())
+		return false;
+	if (cluster < 0)
+		return paxos_database_at_login(port->database_name) == NULL && may_lack_databases();
+	if (!paxos_takes_part(paxos_shared->membership) && paxos_shared->membership != PAXOS_FENCED &&
+		paxos_shared->membership != PAXOS_NO_DATABASE)
+		return false;
+	if (!is_further && !paxos_server_is_whole())
+		return !OidIsValid(role) && paxos_login_was_replicated();
+	return !OidIsValid(role) ||
+		   !(superuser_arg(role) || paxos_role_belongs(role, ROLE_PG_MONITOR) ||
+			 paxos_role_belongs(role, get_role_oid(PAXOS_PEER_ROLE, true)) ||
+			 chooses_consistency(port));
+}
+
+/* The steward follows the root's log a moment later.  A database that the log has never known is for superusers to repair. */
+static bool
+is_place_outdated(int cluster)
+{
+	PaxosListing listing;
+	PaxosDatabasePlace place;
+	const PaxosListed *row;
+
+	if (!paxos_place_get(cluster, &place) || !paxos_listing_copy(&listing) || !listing.whole)
+		return false;
+	row = paxos_listed(&listing, place.number, NULL);
+	return row == NULL || strcmp(NameStr(place.name), NameStr(row->name)) != 0;
+}
+
+/* PostgreSQL goes on to check the role and the database, and does so by the new catalogs. */
+static void
+check_current(const Port *port, int cluster, int status)
+{
+	bool is_current;
+
+	if (!must_be_current(port, cluster,
+						 status == STATUS_OK ? get_role_oid(port->user_name, true) : InvalidOid))
+		return;
+	is_current = paxos_try_catch_up_for_login() || paxos_all_are_as_late();
+
+	/* A server that was starting can have turned out to have no cluster. */
+	if (!is_current && !paxos_is_closed() &&
+		(paxos_shared->membership == PAXOS_NO_EXTENSION ||
+		 paxos_shared->membership == PAXOS_NO_CLUSTER))
+		return;
+	if (!is_current)
+		ereport(FATAL,
+				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
+				 errmsg("this node cannot check the login, because it is not up to date"),
+				 errdetail("It may lack changes of roles or databases."),
+				 status != STATUS_OK ? errdetail_log("Authentication has also failed for user "
+													 "\"%s\".",
+													 port->user_name)
+									 : 0,
+				 errhint("Connect to another node.")));
+	AcceptInvalidationMessages();
+	InvalidateCatalogSnapshot();
+	paxos_login_check_password(port);
+	check_place(port, cluster, status);
+	if (is_place_outdated(cluster))
+		refuse_unfinished(port->database_name);
+}
+
+void
+paxos_admission_at_login(const Port *port, int status)
+{
+	int cluster;
+
+	if (status == STATUS_EOF || port->database_name[0] == '\0')
+		return;
+	paxos_login_note_password(port);
+	is_logging_in = true;
+	is_dump = strncmp(paxos_client_application(), "pg_dump", strlen("pg_dump")) == 0;
+	cluster = paxos_cluster_use_database(port->database_name);
+	check_place(port, cluster, status);
+	if (cluster >= 0)
+		mark = paxos_mark_of(cluster);
+	check_open(port, status);
+	check_current(port, cluster, status);
 }
 
 /* The session now has the settings of its database.  That also works on a standby, and if paxos.database does not name it. */

@@ -83,6 +83,7 @@
 #include "replicated/turn.h"
 #include "replicated/watermark.h"
 #include "replicated/window.h"
+#include "roles/fence.h"
 #include "session/fitness.h"
 #include "session/queue.h"
 #include "session/running_command.h"
@@ -683,6 +684,7 @@ paxos_learner_apply(px_slot chosen)
 		error_context_stack = &callback;
 		paxos_applying = true;
 		paxos_applying_ahead = goes_ahead;
+		paxos_order_has_waited = false;
 		LockTimeout =
 			paxos_learner.attempts == 0 ? APPLY_FIRST_LOCK_TIMEOUT_MS : APPLY_LOCK_TIMEOUT_MS;
 		if (paxos_learner.attempts > 0 && !goes_ahead)
@@ -746,6 +748,8 @@ paxos_learner_apply(px_slot chosen)
 				paxos_learner_trouble(
 					first, edata->hint == NULL ? edata->message
 											   : psprintf("%s (%s)", edata->message, edata->hint));
+				if (paxos_order_has_waited)
+					paxos_learner.retry_at = 0;
 				paxos_learner_clear_temporary(edata, first);
 				MemoryContextSwitchTo(TopMemoryContext);
 			}

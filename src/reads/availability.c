@@ -8,7 +8,7 @@
  * counts from the last moment at which the node was up to date (acceptor/staleness.c), not from the start
  * of the wait.  After it the node is unavailable, and nobody waits until it has caught up by itself.
  *
- * No state.
+ * State: whether the login of this process has waited.
  */
 #include "postgres.h"
 
@@ -49,7 +49,7 @@ paxos_looks_available(void)
 {
 	return !paxos_witness && *(volatile Oid *) &paxos_shared->database_oid == MyDatabaseId &&
 		   *(volatile PaxosMembership *) &paxos_shared->membership == PAXOS_MEMBER &&
-		   !paxos_ddl_may_be_missing();
+		   !paxos_ddl_may_be_missing() && paxos_missed_root_is_known();
 }
 
 /* A node that has not been up to date since the server started counts from that start. */
@@ -73,26 +73,72 @@ end_of_grace(void)
 	return since + grace;
 }
 
-bool
-paxos_try_catch_up(void)
+/* During authentication, this process can be working for the root although its client wants another database. */
+static PaxosMembership
+membership(void)
 {
-	px_usec deadline;
+	return OidIsValid(MyDatabaseId) ? paxos_membership_here()
+									: *(volatile PaxosMembership *) &paxos_shared->membership;
+}
 
-	if (!paxos_in_cluster_database())
-		return false;
-	deadline = end_of_grace();
-	while (!paxos_witness && paxos_membership_here() == PAXOS_NO_DATABASE &&
-		   paxos_now_us() < deadline)
+static bool
+catch_up(void)
+{
+	px_usec deadline = end_of_grace();
+
+	while (!paxos_witness && membership() == PAXOS_NO_DATABASE && paxos_now_us() < deadline)
 	{
 		PAXOS_SLEEP(START_POLL_MS, "PaxosStart");
 	}
-	if (paxos_witness || paxos_membership_here() != PAXOS_MEMBER || paxos_now_us() >= deadline)
+	if (paxos_witness || membership() != PAXOS_MEMBER || paxos_now_us() >= deadline)
 		return false;
 	paxos_use_note();
-	if (!paxos_up_to_date_in_time(deadline))
+	if (!paxos_up_to_date_in_time(deadline) || !paxos_missed_await_root(deadline))
 		return false;
 	paxos_missed_node_is_current();
 	return true;
+}
+
+bool
+paxos_try_catch_up(void)
+{
+	return paxos_in_cluster_database() && catch_up();
+}
+
+bool
+paxos_try_catch_up_for_login(void)
+{
+	static bool has_caught_up = false;
+
+	return has_caught_up = has_caught_up || catch_up();
+}
+
+/* By what the members have last said.  A witness applies nothing that takes time. */
+static bool
+is_overtaken(void)
+{
+	px_slot applied = paxos_applied_here();
+	bool overtaken = paxos_ddl_is_announced();
+
+	LWLockAcquire(paxos_proposer_lock, LW_SHARED);
+	for (int i = 0; i < paxos_shared->n_peers; i++)
+	{
+		const PaxosPeerStatus *peer = &paxos_shared->peers[i];
+
+		overtaken |= !peer->look.witness && peer->applied > applied;
+	}
+	LWLockRelease(paxos_proposer_lock);
+	return overtaken;
+}
+
+bool
+paxos_all_are_as_late(void)
+{
+	px_acceptor acceptor = paxos_acceptor_look();
+
+	return !paxos_witness && membership() == PAXOS_MEMBER && paxos_missed_root_is_known() &&
+		   paxos_leader_heard(&acceptor, paxos_now_us()) &&
+		   acceptor.chosen > paxos_applied_here() && !is_overtaken();
 }
 
 bool

@@ -18,6 +18,12 @@ extern bool paxos_looks_available(void);
  */
 extern bool paxos_try_catch_up(void);
 
+/* The same for the cluster of this process, during or after authentication.  It succeeds at once if it has done so before. */
+extern bool paxos_try_catch_up_for_login(void);
+
+/* After such a wait has failed: is the cluster at work on a long command, so that no other node would serve sooner? */
+extern bool paxos_all_are_as_late(void);
+
 /* The same wait until this node is fit, if writes need that. */
 extern bool paxos_try_become_fit(void);
 

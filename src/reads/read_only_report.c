@@ -55,13 +55,12 @@ looks_writable(void)
 
 /* The read index proves that a leader with a majority can be reached.  A server that is starting may turn out to have no cluster. */
 static bool
-must_say_read_only(void)
+must_say_read_only(bool (*catch_up)(void))
 {
 	if (turns_clients_away())
 		return paxos_serves_client();
 	return paxos_report_read_only && paxos_session_uses_cluster() && paxos_serves_client() &&
-		   (is_damaged() || !paxos_try_catch_up() || !paxos_try_become_fit()) &&
-		   paxos_session_uses_cluster();
+		   (is_damaged() || !catch_up() || !paxos_try_become_fit()) && paxos_session_uses_cluster();
 }
 
 /* The client may have come for local tables, and then should not pay for a round trip. */
@@ -89,7 +88,7 @@ paxos_read_only_report(void)
 	{
 		logged_in = true;
 		HOLD_CANCEL_INTERRUPTS();
-		reported_on = !login_needs_no_proof() && must_say_read_only();
+		reported_on = !login_needs_no_proof() && must_say_read_only(paxos_try_catch_up_for_login);
 		RESUME_CANCEL_INTERRUPTS();
 		if (reported_on)
 			send_parameter_status(true);
@@ -121,7 +120,7 @@ paxos_read_only_utility(PaxosUtility *u)
 {
 	bool *shown = shown_variable(u->pstmt->utilityStmt);
 
-	if (shown == NULL || *shown || !must_say_read_only())
+	if (shown == NULL || *shown || !must_say_read_only(paxos_try_catch_up))
 		paxos_utility_pass(u);
 	else
 		PAXOS_WITH_FLAG(*shown, true, paxos_utility_pass(u));

@@ -81,7 +81,8 @@ lock_role(Oid role, LOCKMODE mode)
 static void
 lock_part(Oid role, PaxosRolePart part)
 {
-	paxos_lock_shared_for_apply(AuthIdRelationId, role, part, ShareUpdateExclusiveLock);
+	paxos_lock_shared_for_apply(AuthIdRelationId, role, paxos_role_lock_of(part),
+								ShareUpdateExclusiveLock);
 }
 
 static void

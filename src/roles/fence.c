@@ -2,7 +2,7 @@
  * fence.c
  *	  Who waits for the order of roles on a replicated server: DDL at its origin, learners, and snapshots.  roles/order.c has the protocol.
  *
- * State: how long the root's learner has been waiting.
+ * State: how long the learner has been waiting.
  */
 #include "postgres.h"
 
@@ -19,6 +19,8 @@
 #include "roles/change.h"
 #include "roles/fence.h"
 #include "roles/replicated.h"
+#include "session/missed_ddl.h"
+#include "session/wait.h"
 #include "tables/table.h"
 
 #define LOOK_MS 2
@@ -106,19 +108,71 @@ paxos_roles_of_fence(void)
 
 /* ---- learners ---- */
 
-static void
-await_root(uint64 stamp)
+bool paxos_order_has_waited = false;
+
+/* Before the error that lets the learner look after other things, and try again. */
+static bool
+must_pause(px_usec since)
 {
-	px_usec deadline = paxos_now_us() + LEARNER_WAIT_US;
+	return paxos_order_has_waited = paxos_now_us() > since + LEARNER_WAIT_US;
+}
+
+/* It is expensive to begin a snapshot again, so that 'outlasts' a root that is catching up. */
+static void
+await_root(uint64 stamp, bool outlasts)
+{
+	px_usec since = paxos_now_us();
+	px_slot applied = 0;
 
 	while (!paxos_stamp_is_applied(PAXOS_ROOT, stamp))
 	{
-		if (paxos_now_us() > deadline)
+		if (outlasts && applied != paxos_shared_of(PAXOS_ROOT)->applied)
+			since = paxos_now_us();
+		applied = paxos_shared_of(PAXOS_ROOT)->applied;
+		if (must_pause(since))
 			ereport(ERROR, (errcode(ERRCODE_LOCK_NOT_AVAILABLE),
 							errmsg("waiting for database \"%s\" to apply changes of roles",
 								   paxos_cluster_database(PAXOS_ROOT))));
 		paxos_order_sleep();
 	}
+}
+
+/* How a further database of this node stands to a fence in its log. */
+typedef enum Approach
+{
+	NEEDS_NO_WAIT, /* it is past the fence, or will get a snapshot that is */
+	APPROACHES,
+	LOADS /* a snapshot from before the fence, which the change would make useless */
+} Approach;
+
+static Approach
+approach_of(int cluster, uint64 fence)
+{
+	const PaxosShared *of = paxos_shared_of(cluster);
+	PaxosSnapshotState state;
+	px_slot loaded;
+	px_slot applied;
+
+	LWLockAcquire(paxos_lock_of(cluster, PAXOS_LWLOCK_LEARNER), LW_SHARED);
+	state = of->snapshot.state;
+	loaded = of->snapshot.slot;
+	applied = of->applied;
+	LWLockRelease(paxos_lock_of(cluster, PAXOS_LWLOCK_LEARNER));
+	if (paxos_stamp_is_applied(cluster, fence))
+		return NEEDS_NO_WAIT;
+
+	/* A snapshot from behind the fence is waiting for the root. */
+	if (state == PAXOS_SNAPSHOT_COPYING || state == PAXOS_SNAPSHOT_FINISHING)
+		return paxos_stamp_covers(cluster, fence, loaded + 1) ? LOADS : NEEDS_NO_WAIT;
+
+	/* All but the first will have their data, or know their snapshot, in a moment. */
+	return paxos_has_data_of(cluster) || state == PAXOS_SNAPSHOT_ASKING ||
+				   (state == PAXOS_SNAPSHOT_LOADED && applied <= loaded &&
+					paxos_takes_part(of->membership)) ||
+				   of->membership == PAXOS_NO_DATABASE ||
+				   pg_atomic_read_u64(paxos_mark_of(cluster)) == PAXOS_MARK_UNKNOWN
+			   ? APPROACHES
+			   : NEEDS_NO_WAIT;
 }
 
 static void
@@ -127,34 +181,33 @@ await_fences(const PaxosServerOp *op, px_slot slot)
 	static px_slot at = 0;
 	static px_slot progress = 0;
 	static px_usec progress_at = 0;
-	px_usec deadline = paxos_now_us() + LEARNER_WAIT_US;
+	px_usec since = paxos_now_us();
 
 	for (;;)
 	{
 		px_slot applied = 0;
+		bool loads = false;
 		int behind = -1;
 
 		for (int i = 0; i < op->n_awaited; i++)
 		{
 			int cluster = paxos_place_numbered((int64) op->awaited[2 * i]);
+			Approach approach =
+				cluster >= 0 ? approach_of(cluster, op->awaited[2 * i + 1]) : NEEDS_NO_WAIT;
 
-			/* One whose workers are starting will have its data in a moment. */
-			if (cluster < 0 || paxos_stamp_is_applied(cluster, op->awaited[2 * i + 1]) ||
-				pg_atomic_read_u32(&paxos_shared_of(cluster)->loading_pid) != 0 ||
-				(!paxos_has_data_of(cluster) &&
-				 paxos_shared_of(cluster)->membership != PAXOS_NO_DATABASE &&
-				 pg_atomic_read_u64(paxos_mark_of(cluster)) != PAXOS_MARK_UNKNOWN))
+			if (approach == NEEDS_NO_WAIT)
 				continue;
 			behind = cluster;
+			loads |= approach == LOADS;
 			applied += paxos_shared_of(cluster)->applied;
 		}
-		if (at != slot || applied != progress)
+		if (at != slot || applied != progress || loads)
 			progress_at = paxos_now_us();
 		at = slot;
 		progress = applied;
 		if (behind < 0 || paxos_now_us() > progress_at + PATIENCE_US)
 			return;
-		if (paxos_now_us() > deadline)
+		if (must_pause(since))
 			ereport(ERROR, (errcode(ERRCODE_LOCK_NOT_AVAILABLE),
 							errmsg("waiting for database \"%s\" before a role is changed",
 								   paxos_cluster_database(behind))));
@@ -182,8 +235,8 @@ paxos_order_await(const PaxosCommand *command, px_slot slot)
 		await_fences(&command->u.server, slot);
 	if (command->after == 0 || !PaxosIsFurther(paxos_cluster))
 		return;
-	await_root(command->after);
-	if (!is_overtaken(slot))
+	await_root(command->after, false);
+	if (command->kind == PAXOS_COMMAND_MISSED || !is_overtaken(slot))
 		return;
 	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
 	paxos_shared->snapshot_ordered = true;
@@ -191,6 +244,14 @@ paxos_order_await(const PaxosCommand *command, px_slot slot)
 	ereport(ERROR, (errcode(ERRCODE_LOCK_NOT_AVAILABLE),
 					errmsg("roles have changed since this definition was decided"),
 					errdetail("The database is going to load a snapshot.")));
+}
+
+void
+paxos_order_look_after_start(void)
+{
+	if (!paxos_shared->ddl_progress.missed.is_known && paxos_cluster == PAXOS_ROOT &&
+		paxos_server_is_whole() && !paxos_witness && paxos_poll_read_index())
+		paxos_missed_node_is_current();
 }
 
 /* ---- snapshots ---- */
@@ -231,7 +292,7 @@ paxos_order_await_snapshot(const char *description)
 
 		if (c->kind != PAXOS_ROLE_STAMP)
 			continue;
-		await_root(strtou64(c->name, NULL, 10));
+		await_root(strtou64(c->name, NULL, 10), true);
 		if (!paxos_listing_copy(&listing) ||
 			listing.epochs.announced > strtoi64(c->value, NULL, 10))
 			ereport(ERROR, (errcode(ERRCODE_LOCK_NOT_AVAILABLE),

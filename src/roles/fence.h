@@ -30,6 +30,12 @@ extern List *paxos_roles_of_fence(void);
 /* The learner, before a command.  It waits a little for another log, and then raises an error that lets it try again. */
 extern void paxos_order_await(const PaxosCommand *command, px_slot slot);
 
+/* Set with that error.  Such an attempt has been pause enough. */
+extern bool paxos_order_has_waited;
+
+/* The learner of a member, in each round.  Further databases do not serve until their root has once been up to date. */
+extern void paxos_order_look_after_start(void);
+
 /* What a snapshot of a further database says of the roles that it names; and the same check where it is loaded. */
 extern List *paxos_order_describe(List *changes, Snapshot snapshot);
 extern void paxos_order_await_snapshot(const char *description);

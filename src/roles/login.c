@@ -10,8 +10,10 @@
  * Meanwhile the checks are repeated before each statement, and after each wait for the log.  So the session sees no state in
  * which it could not have logged in.  Its writes have the condition that the node has missed no DDL (session/missed_ddl.c).
  *
- * Roles can also come through the log of another database, which is judged by what its leader has last said.  A local database
- * never waits for that log.  A further database does, except for those who repair or watch the root.
+ * Roles can also come through the log of another database, which is judged by what its leader has last said.  Nobody waits for
+ * that log here.  That of a further database has what its root has missed (roles/further_logs.c).
+ *
+ * Some logins wait, or are refused, while they are still being authenticated (drain/admission.c).
  *
  * State: of this process.
  */
@@ -36,11 +38,9 @@
 #include "base/shmem.h"
 #include "net/connection.h"
 #include "reads/availability.h"
-#include "reads/transparent_read.h"
 #include "replicated/closed.h"
 #include "replicated/database.h"
 #include "roles/login.h"
-#include "roles/order.h"
 #include "session/missed_ddl.h"
 #include "session/wait.h"
 
@@ -66,8 +66,19 @@ paxos_login_note_password(const Port *port)
 {
 	UserAuth method = port->hba->auth_method;
 
-	if (method == uaPassword || method == uaMD5 || method == uaSCRAM)
+	if (verifier == NULL && (method == uaPassword || method == uaMD5 || method == uaSCRAM))
 		verifier = MemoryContextStrdup(TopMemoryContext, current_verifier(port));
+}
+
+/* The password can be the same, with another salt. */
+void
+paxos_login_check_password(const Port *port)
+{
+	if (verifier != NULL && strcmp(verifier, current_verifier(port)) != 0)
+		ereport(FATAL, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
+						errmsg("the password of user \"%s\" has changed", port->user_name),
+						errdetail("This node may not have been up to date at the login."),
+						errhint("Connect again.")));
 }
 
 static void
@@ -84,13 +95,7 @@ check_again(const Port *port)
 		ereport(FATAL, (errcode(ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION),
 						errmsg("role \"%s\" is not permitted to log in", port->user_name)));
 	ReleaseSysCache(row);
-
-	/* The password can be the same, with another salt. */
-	if (verifier != NULL && strcmp(verifier, current_verifier(port)) != 0)
-		ereport(FATAL, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
-						errmsg("the password of user \"%s\" has changed", port->user_name),
-						errdetail("This node may not have been up to date at the login."),
-						errhint("Connect again.")));
+	paxos_login_check_password(port);
 	if (!DatumGetBool(DirectFunctionCall3(has_database_privilege_id_id, ObjectIdGetDatum(role),
 										  ObjectIdGetDatum(MyDatabaseId),
 										  CStringGetTextDatum("CONNECT"))))
@@ -125,18 +130,10 @@ any_other_member(bool (*test)(const volatile PaxosShared *))
 }
 
 static void
-confirm(bool may_wait)
+confirm(void)
 {
 	doubts_own_log = doubts_own_log && !paxos_session_has_caught_up;
 	doubts_other_logs = doubts_other_logs && any_other_member(may_lag);
-	if (doubts_other_logs && may_wait && !doubts_own_log && PaxosIsFurther(paxos_cluster) &&
-		paxos_reads_are_transparent() &&
-		!is_member_of_role(GetAuthenticatedUserId(), ROLE_PG_MONITOR))
-	{
-		/* If the wait fails, so does the statement, and the doubt stays. */
-		paxos_roles_catch_up_root(false);
-		doubts_other_logs = false;
-	}
 	check_again(MyProcPort);
 }
 
@@ -145,7 +142,7 @@ paxos_login_confirm(void)
 {
 	if (unlikely(doubts_own_log || doubts_other_logs) && !is_confirming && IsTransactionState() &&
 		!IsInParallelMode() && !proc_exit_inprogress)
-		PAXOS_WITH_FLAG(is_confirming, true, confirm(true));
+		PAXOS_WITH_FLAG(is_confirming, true, confirm());
 }
 
 /* Streaming passes no hook at which the checks could be repeated, so such a login waits. */
@@ -180,7 +177,7 @@ paxos_login_before_ready(void)
 	paxos_caught_up_hook = paxos_login_confirm;
 	HOLD_CANCEL_INTERRUPTS();
 	StartTransactionCommand();
-	confirm(false);
+	confirm();
 	CommitTransactionCommand();
 	RESUME_CANCEL_INTERRUPTS();
 	MemoryContextSwitchTo(caller);

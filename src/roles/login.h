@@ -7,8 +7,11 @@
 
 #include "libpq/libpq-be.h"
 
-/* Right after a successful authentication, before any other catalog is read. */
+/* Right after the authentication, before any other catalog is read.  The first call counts. */
 extern void paxos_login_note_password(const Port *port);
+
+/* Raises FATAL, with 57P03, if the password has changed since. */
+extern void paxos_login_check_password(const Port *port);
 
 /* These raise FATAL if the login should have failed.  The first is called outside of a transaction. */
 extern void paxos_login_before_ready(void);

@@ -17,7 +17,8 @@
  * of all that are still under way, and they begin again.  The waits form no cycle, since each is for a command that had been
  * decided before the waiting one was sent.
  *
- * A further database that is stuck or loading must not stop the root.  The root's learner then goes on, and has *overtaken* it:
+ * The root's learner also waits for a snapshot that is being loaded, or each DROP ROLE would make that begin again.  But a further
+ * database that is stuck, or has no data, must not stop the root.  The root's learner then goes on, and has *overtaken* it:
  * that database loads a snapshot instead of applying definitions from before the fence.  A role on which it still has dependent
  * objects is disabled, and dropped when they are gone.
  *
@@ -41,6 +42,7 @@
 #include "base/places.h"
 #include "base/require.h"
 #include "base/shmem.h"
+#include "ddl/origin/propagate.h"
 #include "keyed/submit.h"
 #include "replicated/server.h"
 #include "roles/catalog_write.h"
@@ -191,8 +193,9 @@ takes_away(const List *changes)
 	return false;
 }
 
+/* Does the transaction change the roles of a replicated server, and in such a way, unless 'test' is NULL? */
 static bool
-needs_order(void)
+changes_roles(bool (*test)(const List *changes))
 {
 	const PaxosCapture *set = paxos_capture_current();
 
@@ -201,10 +204,16 @@ needs_order(void)
 		const PaxosDdlOp *op = &set->steps[i].step.ddl;
 
 		if (op->kind == PAXOS_DDL_ROLE && paxos_server_is_whole() &&
-			takes_away(paxos_role_changes_of(op)))
+			(test == NULL || test(paxos_role_changes_of(op))))
 			return true;
 	}
 	return false;
+}
+
+static bool
+needs_order(void)
+{
+	return changes_roles(takes_away);
 }
 
 static bool
@@ -220,6 +229,8 @@ is_in_order(void)
 void
 paxos_order_before_attempt(void)
 {
+	if (changes_roles(NULL))
+		paxos_ddl_note_roles();
 	while (needs_order() && !is_in_order())
 	{
 		PaxosServerOp order = {.step = PAXOS_SERVER_ORDER};
@@ -307,8 +318,13 @@ paxos_roles_drop_unneeded(void)
 		char *name;
 		char *detail;
 		char *detail_log;
+		LOCKTAG tag;
 
-		LockSharedObject(AuthIdRelationId, role, 0, AccessExclusiveLock);
+		/* A further database has a lock on every role while it loads its snapshot. */
+		SET_LOCKTAG_OBJECT(tag, InvalidOid, AuthIdRelationId, role, 0);
+		if (LockAcquire(&tag, AccessExclusiveLock, false, true) == LOCKACQUIRE_NOT_AVAIL)
+			continue;
+		AcceptInvalidationMessages();
 		name = GetUserNameFromId(role, true);
 		if (name != NULL && paxos_replicated_role(name, NULL) == NULL)
 		{

@@ -129,6 +129,14 @@ read_rows(const char *name, Snapshot snapshot)
 	return roles;
 }
 
+uint16
+paxos_role_lock_of(PaxosRolePart part)
+{
+	return part != PAXOS_LOCK_OF_MEMBERSHIPS && PaxosIsFurther(paxos_cluster)
+			   ? (uint16) (paxos_cluster << 8 | part)
+			   : part;
+}
+
 List *
 paxos_replicated_roles(Snapshot snapshot)
 {

@@ -27,6 +27,9 @@ typedef enum PaxosRolePart
 	PAXOS_LOCK_OF_SETTINGS
 } PaxosRolePart;
 
+/* That objsubid.  A further database changes only its own settings of a role, so its locks concern no other. */
+extern uint16 paxos_role_lock_of(PaxosRolePart part);
+
 /* All of them, by name, as PaxosReplicatedRole *.  A snapshot of NULL shows the latest state. */
 extern List *paxos_replicated_roles(Snapshot snapshot);
 

@@ -14,6 +14,9 @@
  * found no such announcement can be outdated by the time they commit.  A long transaction thus survives an index build that
  * takes longer on its node than on the origin.
  *
+ * A change of roles or databases that the root has missed counts as DDL of each further database (roles/further_logs.c).
+ * But a crash can lose what the root has confirmed.  So after a start, no further database is up to date before its root has been.
+ *
  * State: two slots in this process.  What the node has missed is in PaxosShared.ddl_progress.
  */
 #include "postgres.h"
@@ -23,9 +26,13 @@
 #include "utils/acl.h"
 #include "utils/inval.h"
 
+#include "base/clusters.h"
 #include "base/compat.h"
 #include "base/error.h"
+#include "base/require.h"
+#include "base/settings.h"
 #include "base/shmem.h"
+#include "base/sleep.h"
 #include "session/cells.h"
 #include "session/doomed.h"
 #include "session/missed_ddl.h"
@@ -33,12 +40,17 @@
 
 #define NO_PLAN PG_UINT64_MAX
 
+#define ROOT_LOOK_MS 10
+
 bool paxos_session_has_caught_up = false;
 void (*paxos_caught_up_hook)(void) = NULL;
 
 /* What had been applied when the statement at hand was planned, and the transaction's first unconfirmed write. */
 static px_slot planned_at = NO_PLAN;
 static px_slot written_at = NO_PLAN;
+
+/* That statement was planned before the root had been up to date. */
+static bool planned_early = false;
 
 /* The client's message in which a write has last found no reason to wait. */
 static TimestampTz undoubted_for = 0;
@@ -74,19 +86,61 @@ paxos_missed_record(px_slot slot, bool announced)
 	LWLockRelease(paxos_learner_lock);
 }
 
+static inline bool
+is_known(const volatile PaxosShared *of)
+{
+	return of->ddl_progress.missed.is_known;
+}
+
+bool
+paxos_missed_root_is_known(void)
+{
+	return likely(is_known(paxos_shared)) || !PaxosIsFurther(paxos_cluster) ||
+		   is_known(paxos_shared_of(PAXOS_ROOT));
+}
+
+bool
+paxos_missed_await_root(px_usec deadline)
+{
+	while (!paxos_missed_root_is_known())
+	{
+		if (paxos_now_us() >= deadline)
+			return false;
+		PAXOS_SLEEP(ROOT_LOOK_MS, "PaxosStart");
+	}
+	return true;
+}
+
+/* The extension's own processes need no roles, and must be able to repair the root. */
+static pg_noinline void
+catch_up_after_start(void)
+{
+	px_usec deadline = paxos_statement_timeout_ms == 0
+						   ? PG_UINT64_MAX
+						   : paxos_now_us() + (px_usec) paxos_statement_timeout_ms * 1000;
+
+	if (!paxos_is_user_session && !paxos_missed_root_is_known())
+		return;
+	if (!paxos_missed_await_root(deadline))
+		ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
+						errmsg("the roles of this node are not up to date"),
+						errdetail("They are replicated through database \"%s\".",
+								  paxos_cluster_database(PAXOS_ROOT)),
+						errhint("Check paxos.alarms there, or connect to another node.")));
+	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
+	px_missed_caught_up(&paxos_shared->ddl_progress.missed,
+						Min(paxos_queue_defined(), paxos_shared->applied));
+	LWLockRelease(paxos_learner_lock);
+}
+
 void
 paxos_missed_node_is_current(void)
 {
-	px_missed *missed = &paxos_shared->ddl_progress.missed;
-
+	if (unlikely(!is_known(paxos_shared)))
+		catch_up_after_start();
 	paxos_session_has_caught_up = true;
 	if (paxos_caught_up_hook != NULL)
 		paxos_caught_up_hook();
-	if (*(volatile bool *) &missed->is_known)
-		return;
-	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
-	px_missed_caught_up(missed, Min(paxos_queue_defined(), paxos_shared->applied));
-	LWLockRelease(paxos_learner_lock);
 }
 
 /* ---- the statement at hand ---- */
@@ -96,6 +150,7 @@ static void
 plan_from(px_slot applied)
 {
 	planned_at = applied;
+	planned_early = !paxos_missed_root_is_known();
 	if (IsTransactionState())
 		AcceptInvalidationMessages();
 }
@@ -117,6 +172,7 @@ void
 paxos_plan_forget(void)
 {
 	planned_at = NO_PLAN;
+	planned_early = false;
 }
 
 /* SET ROLE does not wait for the log. */
@@ -133,7 +189,7 @@ paxos_plan_is_in_doubt(px_slot *as_of)
 	Progress progress = look();
 
 	*as_of = progress.applied;
-	return px_missed_doubts(&progress.missed, progress.announced, planned_at) ||
+	return px_missed_doubts(&progress.missed, progress.announced, planned_at) || planned_early ||
 		   role_is_in_doubt(&progress);
 }
 
@@ -169,7 +225,7 @@ paxos_plan_confirm(bool after_any_ddl)
 
 	paxos_missed_node_is_current();
 	progress = look();
-	outdated = plan_is_outdated(&progress.missed) ||
+	outdated = planned_early || plan_is_outdated(&progress.missed) ||
 			   (after_any_ddl && Min(paxos_queue_defined(), progress.applied) > planned_at);
 	if (!px_missed_outdates_write(&progress.missed, written_at))
 		written_at = NO_PLAN;

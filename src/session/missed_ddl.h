@@ -34,7 +34,11 @@ extern bool paxos_plan_is_in_doubt(px_slot *as_of);
  */
 extern bool paxos_plan_confirm(bool after_any_ddl);
 
-/* A session has seen this node to be up to date. */
+/* Has the root been up to date since the start, if this is a further database?  The second function waits for that. */
+extern bool paxos_missed_root_is_known(void);
+extern bool paxos_missed_await_root(px_usec deadline);
+
+/* A session has seen this node to be up to date.  That of a user also waits for the root; 57P03. */
 extern void paxos_missed_node_is_current(void);
 
 /* This session has done so since its login.  The hook is called each time, and may end the session (roles/login.c). */

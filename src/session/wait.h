@@ -122,6 +122,9 @@ extern bool paxos_caught_up_in_time(px_usec deadline);
  */
 extern bool paxos_up_to_date_in_time(px_usec deadline);
 
+/* For the learner, which cannot wait for itself: has it applied the read index that an earlier call has asked for? */
+extern bool paxos_poll_read_index(void);
+
 /*
  * The highest slot at which definitions have been changed here.  Above the applied watermark:
  * that change is about to become visible, or has just become so.

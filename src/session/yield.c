@@ -19,6 +19,9 @@
  * is tried again, with an alarm.  The sender of a snapshot is waited for (session/sender_locks.c), and so is
  * maintenance on a drained node (table_locks/rebuild.c).
  *
+ * The learner of another database is waited for, too: it depends on no session, and would only begin its work again.  Only a
+ * snapshot of the root ends those of further databases, which cannot go on without its roles.
+ *
  * The learner and parallel apply workers call this, and session/unblock.c on the learner's behalf.  No state.
  */
 #include "postgres.h"
@@ -43,6 +46,7 @@
 #include "utils/syscache.h"
 #include "utils/timestamp.h"
 
+#include "base/clusters.h"
 #include "base/compat.h"
 #include "base/settings.h"
 #include "base/shmem.h"
@@ -168,6 +172,20 @@ rebuild_blocks(const LOCKTAG *tag, LOCKMODE mode)
 	return blocks;
 }
 
+static bool
+is_awaited_learner(const PGPROC *proc)
+{
+	bool loads_root =
+		paxos_cluster == PAXOS_ROOT && pg_atomic_read_u32(&paxos_shared->loading_pid) != 0;
+
+	for (int i = 0; i < (loads_root ? paxos_n_clusters : PaxosAllClusters()); i++)
+	{
+		if (i != paxos_cluster && paxos_shared_of(i)->learner_procno == PaxosProcNumber(proc))
+			return true;
+	}
+	return false;
+}
+
 /*
  * Signal every process that holds, or waits in front of us for, a lock of 'tag'
  * that conflicts with 'mode'.  Waiters count: behind a reader whose lock does
@@ -222,7 +240,7 @@ signal_in_the_way(int waiter, const LOCKTAG *tag, LOCKMODE mode, TransactionId x
 		proc = BackendPidGetProc(pid);
 		if (proc == NULL)
 			continue; /* gone meanwhile */
-		if (paxos_yield_spares != NULL && paxos_yield_spares(proc))
+		if ((paxos_yield_spares != NULL && paxos_yield_spares(proc)) || is_awaited_learner(proc))
 			continue;
 		signal_number = choose(held, proc, arg);
 		if (signal_number == 0)

@@ -2,6 +2,9 @@
  * progress.c
  *	  How far the loading of a snapshot has come, for who watches: paxos.snapshot_progress.
  *
+ * The learners of a replicated server watch each other here.  The root's snapshot comes first, because the others need its roles.
+ * Those are loaded two at a time, so that the first databases can serve early, and the sources are not swamped.
+ *
  * State: in shared memory, written by the learner alone; a restart of the server forgets it.
  */
 #include "postgres.h"
@@ -10,14 +13,23 @@
 #include "funcapi.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
+#include "storage/ipc.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/timestamp.h"
 
+#include "base/places.h"
 #include "base/require.h"
 #include "base/shmem.h"
+#include "base/sleep.h"
 #include "base/sql_function.h"
 #include "snapshot/progress.h"
+
+#define MOST_FURTHER_LOADS 2
+#define TURN_LOOK_MS 20
+
+/* Held to count the loads and begin one. */
+#define TURN_LOCK paxos_lock_of(PAXOS_ROOT, PAXOS_LWLOCK_INTEGRITY)
 
 PG_FUNCTION_INFO_V1(paxos_snapshot_status);
 
@@ -26,11 +38,53 @@ static const char *const state_names[] = {
 	[PAXOS_SNAPSHOT_COPYING] = "copying", [PAXOS_SNAPSHOT_FINISHING] = "finishing",
 	[PAXOS_SNAPSHOT_LOADED] = "loaded",   [PAXOS_SNAPSHOT_FAILED] = "failed"};
 
+static bool
+is_loading(int cluster)
+{
+	PaxosSnapshotState state = paxos_shared_of(cluster)->snapshot.state;
+
+	return state >= PAXOS_SNAPSHOT_ASKING && state <= PAXOS_SNAPSHOT_FINISHING;
+}
+
+/* A statement is waiting for a database that is not ready yet. */
+static bool
+is_its_turn(void)
+{
+	PaxosDatabasePlace place;
+	int loads = 0;
+
+	if (!paxos_place_get(paxos_cluster, &place))
+		return true;
+	for (int i = paxos_n_clusters; i < PaxosAllClusters(); i++)
+		loads += i != paxos_cluster && is_loading(i);
+	return !is_loading(PAXOS_ROOT) && (loads < MOST_FURTHER_LOADS || !place.ready);
+}
+
+/* Other learners would wait for ever. */
+static void
+end_at_exit(int code, Datum arg)
+{
+	LWLockReleaseAll();
+	if (is_loading(paxos_cluster))
+		paxos_progress_is(PAXOS_SNAPSHOT_FAILED, "the apply worker has ended");
+}
+
 void
 paxos_progress_begins(void)
 {
+	static bool watches_exit = false;
 	PaxosSnapshotProgress *p = &paxos_shared->snapshot;
 
+	if (!watches_exit)
+		before_shmem_exit(end_at_exit, (Datum) 0);
+	watches_exit = true;
+	LWLockAcquire(TURN_LOCK, LW_EXCLUSIVE);
+	while (!is_its_turn())
+	{
+		LWLockRelease(TURN_LOCK);
+		PAXOS_SLEEP(TURN_LOOK_MS, "PaxosSnapshotTurn");
+		LWLockAcquire(TURN_LOCK, LW_EXCLUSIVE);
+	}
 	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
 	p->state = PAXOS_SNAPSHOT_ASKING;
 	p->source = 0;
@@ -41,6 +95,7 @@ paxos_progress_begins(void)
 	p->ended = 0;
 	p->attempts++;
 	LWLockRelease(paxos_learner_lock);
+	LWLockRelease(TURN_LOCK);
 }
 
 void

@@ -12,7 +12,8 @@
  * those on a member whose state is stale, or that the announcement of a working member might not reach.
  *
  * That only spares them errors.  If a member has not confirmed the slot, the session says so in the log before the DDL
- * returns, and that member's statements find out when they read or commit (session/missed_ddl.c).
+ * returns, and that member's statements find out when they read or commit (session/missed_ddl.c).  If the root of a
+ * replicated server has changed roles or databases, the other logs say so, too (roles/further_logs.c).
  *
  * The session does not wait for a member that is disconnected, has been silent for an election timeout,
  * or answers that it is stale.  So a node that is down or stuck does not slow down a migration.
@@ -28,13 +29,16 @@
 
 #include "acceptor/log.h"
 #include "acceptor/staleness.h"
+#include "base/clusters.h"
 #include "base/compat.h"
 #include "base/idle_node.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "command/command.h"
+#include "roles/further_logs.h"
 #include "ddl/origin/propagate.h"
+#include "replicated/server.h"
 #include "session/fitness.h"
 #include "session/mailbox.h"
 #include "session/wait.h"
@@ -51,9 +55,17 @@
 #define MESSAGE_BYTES (1 + sizeof(uint64))
 #define LONG_MESSAGE_BYTES (MESSAGE_BYTES + sizeof(uint64))
 
-/* The running transaction has issued DDL; one that has committed has done so. */
-static bool issued = false;
-static bool committed = false;
+/* Whose statements must see it. */
+typedef enum Reach
+{
+	NO_DDL,
+	ITS_DATABASE,
+	ALL_DATABASES /* a change of roles or databases, in the root of a replicated server */
+} Reach;
+
+/* The DDL of the running transaction, and of those that have committed. */
+static Reach issued = NO_DDL;
+static Reach committed = NO_DDL;
 
 static px_usec
 election_timeout_us(void)
@@ -344,42 +356,51 @@ paxos_ddl_await_members(px_slot slot, px_usec timeout_us)
 
 /* ---- members that have missed it ---- */
 
-static char *
-encode_missed(px_slot slot, const List *nodes, Size *len)
+px_slot
+paxos_ddl_submit_missed(px_slot slot, const List *nodes, uint64 stamp)
 {
+	static const pg_uuid_t no_request_id = {{0}};
 	PaxosMissingMember members[PX_MAX_MEMBERS];
 	PaxosCommand command = {.kind = PAXOS_COMMAND_MISSED,
+							.after = stamp,
 							.u.missed = {slot, list_length(nodes), members}};
+	px_slot decided_at;
+	char *bytes;
+	Size len;
 
 	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
 	for (int i = 0; i < list_length(nodes); i++)
 	{
 		px_node node = (px_node) list_nth_int(nodes, i);
 
-		members[i] = (PaxosMissingMember){node, progress_of(node)->announced >= slot};
+		members[i] = (PaxosMissingMember){node, stamp == 0 && progress_of(node)->announced >= slot};
 	}
 	LWLockRelease(paxos_learner_lock);
-	return paxos_command_encode(&command, len);
+	bytes = paxos_command_encode(&command, &len);
+	pfree(paxos_submit_definition(bytes, len, &no_request_id, &len, &decided_at));
+	pfree(bytes);
+	return decided_at;
 }
 
 /* The statement is over, so it can no longer be canceled, and only the end of the connection can take back its success. */
 static void
-record_missed(px_slot slot, const List *nodes)
+record_missed(px_slot slot, const List *nodes, Reach reach)
 {
-	static const pg_uuid_t no_request_id = {{0}};
 	MemoryContext caller = CurrentMemoryContext;
-	px_slot decided_at;
-	Size len;
-	char *bytes = encode_missed(slot, nodes, &len);
 
 	QueryCancelPending = false;
 	PG_TRY();
 	{
-		pfree(paxos_submit_definition(bytes, len, &no_request_id, &len, &decided_at));
+		(void) paxos_ddl_submit_missed(slot, nodes, 0);
+		if (reach == ALL_DATABASES)
+			paxos_further_logs_record(nodes);
 	}
 	PG_CATCH();
 	{
+		char *why;
+
 		MemoryContextSwitchTo(caller);
+		why = CopyErrorData()->message;
 		FlushErrorState();
 		ereport(
 			FATAL,
@@ -387,10 +408,11 @@ record_missed(px_slot slot, const List *nodes)
 			 errmsg("outcome of the statement is unknown on other nodes"),
 			 errdetail(
 				 "Some members have not confirmed the DDL, and that could not be recorded in the log."),
+			 errdetail_log("Members that have not confirmed the DDL could not be recorded: %s.",
+						   why),
 			 errhint("Check on another node whether the statement has taken effect.")));
 	}
 	PG_END_TRY();
-	pfree(bytes);
 }
 
 /* ---- before the client is answered ---- */
@@ -398,32 +420,61 @@ record_missed(px_slot slot, const List *nodes)
 void
 paxos_ddl_note_issued(void)
 {
-	issued = issued || paxos_session_uses_cluster();
+	if (paxos_session_uses_cluster())
+		issued = Max(issued, ITS_DATABASE);
+}
+
+void
+paxos_ddl_note_roles(void)
+{
+	paxos_ddl_note_issued();
+	if (issued != ITS_DATABASE || paxos_cluster != PAXOS_ROOT || !paxos_server_is_whole())
+		return;
+	paxos_further_logs_prepare();
+	issued = ALL_DATABASES;
 }
 
 void
 paxos_ddl_at_outcome(bool is_committed)
 {
-	committed = committed || (issued && is_committed);
-	issued = false;
+	if (is_committed)
+		committed = Max(committed, issued);
+	issued = NO_DDL;
 }
 
 /*
  * The slot of the DDL is at or below the chosen watermark.  It need not be below the applied one yet,
  * if the session has committed it itself.
  */
+static void
+propagate(Reach reach)
+{
+	px_slot slot = paxos_acceptor_look().chosen;
+	List *unconfirmed = paxos_ddl_await_members(slot, election_timeout_us());
+
+	if (unconfirmed != NIL)
+		record_missed(slot, unconfirmed, reach);
+	list_free(unconfirmed);
+}
+
 void
 paxos_ddl_propagate(void)
 {
-	px_slot slot;
-	List *unconfirmed;
+	Reach reach = committed;
 
-	if (!committed)
+	if (reach == NO_DDL)
 		return;
-	committed = false;
-	slot = paxos_acceptor_look().chosen;
-	unconfirmed = paxos_ddl_await_members(slot, election_timeout_us());
-	if (unconfirmed != NIL)
-		record_missed(slot, unconfirmed);
-	list_free(unconfirmed);
+	committed = NO_DDL;
+	propagate(reach);
+}
+
+/* The steward answers no client.  Nor is a database that has only been listed the end of a statement. */
+void
+paxos_ddl_propagate_step(PaxosServerStep step)
+{
+	if (paxos_shared->steward_procno == PaxosMyProcNumber() || step == PAXOS_SERVER_CREATE ||
+		step == PAXOS_SERVER_CONVERT)
+		return;
+	paxos_further_logs_prepare();
+	propagate(ALL_DATABASES);
 }

@@ -8,6 +8,7 @@
 #include "access/xact.h"
 #include "nodes/pg_list.h"
 
+#include "command/command.h"
 #include "core/px_base.h"
 
 /* Has DDL been announced that this node has not applied? */
@@ -23,15 +24,27 @@ extern bool paxos_ddl_may_be_missing(void);
  */
 extern List *paxos_ddl_await_members(px_slot slot, px_usec timeout_us);
 
+/*
+ * Says in the log that these members have missed DDL up to 'slot'; or a change of the root, unless 'stamp' is 0.  Returns the
+ * slot of that entry.
+ */
+extern px_slot paxos_ddl_submit_missed(px_slot slot, const List *nodes, uint64 stamp);
+
 /* The learner has applied this slot.  Tells the node whose session is waiting for that. */
 extern void paxos_ddl_confirm(px_slot applied);
 
 /* This session is executing replicated DDL. */
 extern void paxos_ddl_note_issued(void);
+
+/* The same, and it can change roles, which further databases use, too. */
+extern void paxos_ddl_note_roles(void);
 extern void paxos_ddl_at_outcome(bool is_committed);
 
 /* Before the client is told that it may go on: wait for the members if DDL has been committed. */
 extern void paxos_ddl_propagate(void);
+
+/* The same in the root, at once, after this process has submitted a step about a database that has taken effect. */
+extern void paxos_ddl_propagate_step(PaxosServerStep step);
 
 /* For hooks/mail.c. */
 extern void paxos_ddl_propagate_receive(px_node from, const char *data, uint32 len);

@@ -16,6 +16,9 @@ close $f;
 $late->reload;
 $ENV{PGPASSWORD} = 'former';
 
+# Other clients of a replicated server are not let in at all (1910).
+$ENV{PGOPTIONS} = '-c paxos.read_consistency=linearizable';
+
 my $PLAN = 'CREATE TABLE plan (what text PRIMARY KEY); GRANT ALL ON plan TO PUBLIC';
 $leader->sql('CREATE DATABASE d');
 $leader->sql("CREATE ROLE $_ LOGIN PASSWORD 'former'") for qw(locked revoked rotated web);

@@ -1,0 +1,126 @@
+# A node whose root is late serves nothing from outdated roles or names, in any database (src/roles/further_logs.c, src/drain/admission.c).
+use strict;
+use warnings;
+use PaxosCluster;
+use PaxosServer;
+use Test::More;
+
+my $c = whole_cluster(room => 2);
+my ($n1, $n2, $n3) = $c->nodes;
+my $root = $c->{database};
+my @shop = (database => 'shop');
+my @clerk = (@shop, user => 'clerk');
+my $LATE = qr/cannot check the login/;
+
+for my $node ($c->nodes)
+{
+	my $hba = $node->datadir . '/pg_hba.conf';
+	my $lines = PaxosCluster::Node::slurp($hba);
+	open my $f, '>', $hba or die "$hba: $!\n";
+	print $f "host all rotated,intern 127.0.0.1/32 scram-sha-256\n$lines\n";
+	close $f;
+	$node->reload;
+}
+$n1->sql(q{SELECT paxos_transfer_leadership('node1'); CREATE ROLE payroll; CREATE ROLE clerk LOGIN IN ROLE payroll;
+	CREATE ROLE rotated LOGIN PASSWORD 'old'; CREATE ROLE watcher LOGIN IN ROLE pg_monitor; CREATE DATABASE shop});
+$n1->sql(q{CREATE TABLE salary (id int PRIMARY KEY, amount text); INSERT INTO salary VALUES (1, 'old'); GRANT ALL ON salary TO payroll}, @shop);
+
+# Applying a row of this table takes as long as the server has a file "hold".
+$n1->sql(q{CREATE FUNCTION slow(int) RETURNS int IMMUTABLE LANGUAGE plpgsql
+		AS $$ BEGIN WHILE (pg_stat_file('hold', true)).size IS NOT NULL LOOP PERFORM pg_sleep(0.05); END LOOP; RETURN $1; END $$;
+	CREATE TABLE bulk (id int PRIMARY KEY); CREATE INDEX ON bulk (slow(id))});
+sub hold { for (@_) { open my $f, '>', $_->datadir . '/hold' or die $!; } }
+sub let_go { unlink $_->datadir . '/hold' for @_; }
+
+# The node that a client gets which tries node 3 first.
+sub served_by
+{
+	my ($database, $user, $password) = @_;
+	my $r = $n1->try('SELECT inet_server_port()', user => $user,
+		database => "$database host=127.0.0.1,127.0.0.1 port=$n3->{port},$n1->{port} password=" . ($password // 'none'));
+	return !$r->{ok} ? $r->{err} : $r->{out} =~ /$n1->{port}/ ? 'node1' : 'node3';
+}
+sub waits_for_log { $n3->poll_sql("SELECT state = 'active' OR wait_event_type = 'Extension' FROM pg_stat_activity WHERE pid = $_[0]{pid}"); }
+
+# ---- all members confirm ----
+$c->await_equal;
+is(served_by('shop', 'clerk'), 'node3', 'a node that is up to date takes the login');
+like(served_by('none', 'clerk'), qr/database "none" does not exist/, '... and tells that a database does not exist');
+like(served_by('shop', 'rotated', 'wrong'), qr/password authentication failed/, '... or that a password is wrong');
+
+# ---- the root's apply worker stands still ----
+my %open = map { $_ => $n3->session(@clerk) } qw(reads writes began);
+is($open{$_}->query('SELECT amount FROM salary'), 'old', "a session that $_") for sort keys %open;
+$open{began}->query('BEGIN');
+my $bystander = $n2->session(@shop);
+$bystander->query(q{BEGIN; INSERT INTO salary VALUES (2, 'kept')});
+my $learner = worker_of($n3, 'learner');
+PaxosCluster::stand_still($learner);
+
+$n1->sql('CREATE TABLE unrelated (id int)');
+is($n3->sql('SELECT amount FROM salary', @clerk), 'old', 'other DDL of the root does not hold up a further database');
+
+$n1->sql(q{ALTER ROLE rotated PASSWORD 'new'}, @shop);
+is($bystander->query('COMMIT'), '', 'a writer on another node notices nothing');
+$n1->sql(q{REVOKE payroll FROM clerk; CREATE ROLE intern LOGIN PASSWORD 'word'});
+$n1->sql(q{UPDATE salary SET amount = 'secret' WHERE id = 1}, @shop);
+$open{reads}->ask('SELECT amount FROM salary WHERE id = 1');
+$open{writes}->ask(q{UPDATE salary SET amount = 'mine' WHERE id = 1});
+$open{began}->ask(q{INSERT INTO salary VALUES (3, 'mine'); COMMIT;});
+waits_for_log($_) for values %open;
+
+for my $database ('shop', $root)
+{
+	is(served_by($database, 'rotated', 'new'), 'node1', "a new password leads to the next host ($database)");
+	is(served_by($database, 'intern', 'word'), 'node1', '... like a new role');
+	like(served_by($database, 'rotated', 'old'), qr/$LATE.*password authentication failed/s, '... and the former password gets in nowhere');
+	is(served_by($database, $_), 'node3', "... but $_ gets in") for qw(postgres watcher);
+}
+is($n3->sql('SELECT amount FROM salary WHERE id = 1', @clerk, options => '-c paxos.read_consistency=local'), 'old', 'local reads show the state before the change');
+
+my $creating = $n1->start_sql('CREATE DATABASE wiki OWNER clerk');
+await_databases('shop wiki', $n1);
+is(served_by('wiki', $_), 'node1', "a database that the node has not heard of, for $_") for qw(clerk postgres);
+
+kill 'CONT', $learner;
+like($open{$_}->answer, qr/42501: permission denied|57P03/, "a session that $_ has lost its privilege") for sort keys %open;
+is($n1->sql(q{SELECT string_agg(amount, ' ' ORDER BY id) FROM salary}, @shop), 'secret kept', 'and has written nothing');
+ok($n1->finish_sql($creating)->{ok}, 'CREATE DATABASE returns');
+await_databases('shop wiki', $n3);
+await_in($n3, $root, 'SELECT paxos_barrier() > 0');
+await_in($n3, 'shop', 'SELECT count(*) FROM salary', 2);
+is(served_by('shop', 'rotated', 'new'), 'node3', 'the node serves again');
+
+# ---- all apply workers are busy with the same command ----
+hold($c->nodes);
+my $inserting = $n1->start_sql(q{SET paxos.row_locks = local; INSERT INTO bulk VALUES (1)});
+$n3->poll_sql(q{SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'paxos learner' AND wait_event = 'PgSleep'}, 1);
+PaxosCluster::poll('node 3 is late', sub { $n3->sql('SHOW transaction_read_only') eq 'on' });
+is(served_by($root, 'clerk') . served_by('shop', 'clerk'), 'node3node3', 'logins go on if no node is further');
+let_go($c->nodes);
+ok($n1->finish_sql($inserting)->{ok}, 'and the command ends');
+
+# ---- a backlog after a start, without any entry in the further log ----
+$n1->sql('GRANT payroll TO clerk');
+$n3->stop;
+$n1->sql('INSERT INTO bulk VALUES (2)');
+hold($n3);
+$n3->start;
+$n3->poll_sql(q{SET paxos.read_consistency = local; SELECT usable FROM paxos.databases WHERE name = 'shop'});
+is(served_by('shop', 'clerk'), 'node1', 'after a start, no database takes a login before the root has caught up');
+$n3->fails(q{SET paxos.statement_timeout = '1s'; TABLE salary}, '57P03', qr/roles of this node are not up to date/, '... or serves a read', @shop);
+let_go($n3);
+PaxosCluster::poll('node 3 serves', sub { served_by('shop', 'clerk') eq 'node3' });
+pass('no session of the root is needed to end that');
+
+# ---- the entry cannot be written ----
+$n3->stop;
+my $proposer = worker_of($n1, 'proposer', 'shop');
+PaxosCluster::stand_still($proposer);
+my $revoking = $n1->start_sql('CREATE ROLE unsure', name => 'unsure');
+$n1->poll_sql(q{SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'paxos errand'}, 1);
+$n1->sql(q{SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE application_name = 'unsure'});
+is($n1->finish_sql($revoking)->{sqlstate}, '40003', 'a change is not acknowledged unless each database has its entry');
+kill 'CONT', $proposer;
+
+done_testing;
