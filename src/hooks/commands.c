@@ -36,6 +36,7 @@ execute_part(const PaxosCommandCall *call, PaxosCommandResult *result)
 	paxos_execute_part(&call->command->u.part, call->origin, call->bytes, result);
 }
 
+/* An entry with the root's stamp stands for a change of the root, and is itself what has been missed. */
 static void
 execute_missed(const PaxosCommandCall *call, PaxosCommandResult *result)
 {
@@ -48,7 +49,9 @@ execute_missed(const PaxosCommandCall *call, PaxosCommandResult *result)
 		if (!member->announced)
 			paxos_window_mark_missed(call->slot, member->node);
 		if (member->node == paxos_shared->node_id)
-			paxos_missed_record(Min(op->slot, call->slot - 1), member->announced);
+			paxos_missed_record(call->command->after != 0 ? call->slot
+														  : Min(op->slot, call->slot - 1),
+								member->announced);
 	}
 	*result = (PaxosCommandResult){.applied = true};
 }

@@ -18,6 +18,7 @@
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/sleep.h"
+#include "ddl/origin/propagate.h"
 #include "keyed/submit.h"
 #include "server/root.h"
 #include "server/standing.h"
@@ -57,6 +58,8 @@ paxos_root_submit(PaxosServerOp op)
 	(void) paxos_submit_command(&command, &result);
 	if (result.failed)
 		paxos_result_raise(&result);
+	if (result.applied)
+		paxos_ddl_propagate_step(op.step);
 	return result.applied;
 }
 
