@@ -61,7 +61,7 @@ finish(const PaxosPrepared *entry, bool commits)
 	if (result.failed)
 		paxos_result_raise(&result);
 	if (commits && entry->has_ddl)
-		paxos_ddl_note_issued();
+		paxos_ddl_note_roles(); /* they can be among it */
 	return true;
 }
 

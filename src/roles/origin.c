@@ -126,7 +126,7 @@ lock_part(Statement *s, Oid role, PaxosRolePart part, LOCKMODE mode)
 	}
 	if (!paxos_role_is_reserved(role))
 		paxos_lock_role_name(name, part, mode);
-	LockSharedObject(AuthIdRelationId, role, part, mode);
+	LockSharedObject(AuthIdRelationId, role, paxos_role_lock_of(part), mode);
 }
 
 static void
