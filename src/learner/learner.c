@@ -71,6 +71,7 @@
 #include "replicated/held.h"
 #include "replicated/parts.h"
 #include "replicated/session_preload.h"
+#include "roles/fence.h"
 #include "session/doomed.h"
 #include "session/missed_ddl.h"
 #include "session/queue.h"
@@ -777,6 +778,8 @@ paxos_learner_main(Datum arg)
 				continue;
 			busy = !paxos_learner.newcomer && gather == 0 && paxos_learner_apply(a.chosen);
 			look_after_background_work();
+			if (membership == PAXOS_MEMBER)
+				paxos_order_look_after_start();
 			if (!paxos_learner.turn_given)
 				TRY_WORK(paxos_session_preload_look(), "could not set session_preload_libraries",
 						 (void) 0);

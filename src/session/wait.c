@@ -1152,6 +1152,27 @@ paxos_caught_up_in_time(px_usec deadline)
 }
 
 bool
+paxos_poll_read_index(void)
+{
+	static uint64 asked = 0; /* the generation of its cell */
+	int number = PaxosMyProcNumber();
+	PaxosCellState state = look(number);
+	px_slot target;
+
+	if (state == PAXOS_CELL_DONE && paxos_queue->cells[number].generation == asked)
+	{
+		HOLD_INTERRUPTS();
+		return take_read(number, &target) == PAXOS_REPLY_RESULT;
+	}
+	if (state == PAXOS_CELL_FREE || state == PAXOS_CELL_DONE)
+	{
+		asked = paxos_queue->cells[begin_read(0)].generation;
+		RESUME_INTERRUPTS();
+	}
+	return false;
+}
+
+bool
 paxos_queue_fresh(px_usec since, px_slot *index)
 {
 	bool fresh;
