@@ -581,8 +581,12 @@ test_learner_asks(void)
 	solo_config(s, 5, "1 2 3");
 	s->local.may_vote = true;
 	solo_local(s);
+	solo_tick(s, 4 * s->params.election_timeout_us);
+	is(s->view.role, PX_FOLLOWER, "found to be a voter, it waits for its tables");
+	s->local.applied = 5;
+	solo_local(s);
 	solo_stand(s);
-	is(s->view.role, PX_CANDIDATE, "found to be a voter, it can stand");
+	is(s->view.role, PX_CANDIDATE, "then it can stand");
 	solo_free(s);
 }
 

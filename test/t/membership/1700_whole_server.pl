@@ -121,7 +121,7 @@ $n1->sql('CREATE DATABASE clash');
 $n3->start;
 $n3->poll_sql(q{SELECT count(*) FROM paxos.alarms WHERE alarm = 'database'}, 1);
 like($n3->sql(q{SELECT problem FROM paxos.databases WHERE name = 'clash' AND state = 'ready'}), qr/in the way/, 'a local database of the same name raises an alarm');
-is($n3->sql("SET ROLE pg_$_->[0]; SELECT problem ~ 'in the way' FROM paxos.$_->[1] WHERE name = 'clash' AND problem IS NOT NULL"),
+is($n3->sql("SET ROLE pg_$_->[0]; SELECT problem ~ 'in the way' FROM paxos.$_->[1] WHERE name = 'clash' AND problem IS NOT NULL AND NOT usable"),
 	$_->[0] eq 'read_all_stats' ? 't' : 'f', "... whose reason in paxos.$_->[1] needs a privilege: $_->[0]")
   for map { ([ 'read_all_stats', $_ ], [ 'signal_backend', $_ ]) } qw(databases cluster_databases);
 unlink $n3->datadir . '/global/pg_internal.init';
