@@ -8,7 +8,7 @@
  *		the database	PostgreSQL executes the statement, with all of its checks
  *		its row			the root's log settles the name; the other stewards create empty databases
  *		its cluster		this server founds it, and the others join
- *		ready			when a majority of the root's voters vote in it
+ *		ready			when a majority of the root's voters have it
  *
  * Whatever ends the session before the last step, a steward abandons the number, and all that was made for it goes.  A database
  * that existed before is given back instead.
