@@ -19,8 +19,12 @@
  */
 #include "postgres.h"
 
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/table.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
+#include "catalog/indexing.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
@@ -32,6 +36,7 @@
 #include "utils/guc.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
+#include "utils/rel.h"
 #include "utils/snapmgr.h"
 #include "utils/wait_event.h"
 
@@ -61,6 +66,7 @@
 #include "extensions/table.h"
 #include "large_objects/apply.h"
 #include "large_objects/catalog.h"
+#include "leases/keyed_op.h"
 #include "logical/progress.h"
 #include "logical/subscribed.h"
 #include "logical/subscription_apply.h"
@@ -361,7 +367,24 @@ clear_replicated(Purpose purpose)
 	paxos_own_row_update("replicated", nothing_applied);
 }
 
-/* The clients of leases are those of the original.  The keeper deletes the rows that refer to them. */
+/* Their clients are those of the original.  The keeper deletes the rows that refer to them. */
+static void
+end_leases(void)
+{
+	Relation rel = paxos_open_internal("session", RowExclusiveLock);
+	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, GetActiveSnapshot(), 0, NULL);
+	Datum killed = CStringGetTextDatum("killed");
+	HeapTuple row;
+
+	while (HeapTupleIsValid(row = systable_getnext(scan)))
+		CatalogTupleUpdate(rel, &row->t_self,
+						   heap_modify_tuple_by_cols(row, RelationGetDescr(rel), 1,
+													 (int[]){PAXOS_SESSION_ENDED}, &killed,
+													 (bool[]){false}));
+	systable_endscan(scan);
+	table_close(rel, NoLock);
+}
+
 static void
 clear_for_copy(void)
 {
@@ -369,7 +392,7 @@ clear_for_copy(void)
 	(void) paxos_subscriptions_clear();
 	paxos_own_table_clear(PAXOS_DROPPED_ROLES);
 	paxos_own_table_clear("notification");
-	run("UPDATE paxos.session SET ended = 'killed' WHERE ended = ''", SPI_OK_UPDATE);
+	end_leases();
 	paxos_own_row_update("replicated", no_origins);
 }
 

@@ -402,9 +402,9 @@ drop(const Case *c)
 	ereport(LOG, (errmsg("paxos steward: database \"%s\" was dropped", NameStr(c->place.name))));
 }
 
-/* The other members drop their copies at once, so an errand in it could wait for a majority that never comes. */
+/* The other members drop or rename their copies at once, so an errand in it could wait for a majority that never comes. */
 static void
-give_up_if_unlisted(int cluster)
+give_up_if_changed(int cluster)
 {
 	PaxosDatabasePlace place;
 	PaxosListing now;
@@ -414,6 +414,9 @@ give_up_if_unlisted(int cluster)
 		paxos_listed(&now, place.number, NULL) == NULL)
 		ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
 						errmsg("the database has been dropped concurrently")));
+	if (paxos_place_is_misnamed(cluster) && paxos_place_get(cluster, &place) && place.prepared)
+		ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
+						errmsg("the database has been renamed concurrently")));
 }
 
 static void
@@ -666,7 +669,7 @@ paxos_steward_main(Datum arg)
 	}
 	paxos_worker_begin(SignalHandlerForConfigReload, die, paxos_learner_lock,
 					   &paxos_shared->steward_procno);
-	paxos_errand_watch = give_up_if_unlisted;
+	paxos_errand_watch = give_up_if_changed;
 	for (;;)
 	{
 		MemoryContextReset(round);

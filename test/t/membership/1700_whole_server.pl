@@ -72,7 +72,7 @@ my $other_steward = steward_of($n3);
 PaxosCluster::stand_still($steward, $other_steward);
 my $converting = $n1->start_sql(q{SELECT paxos_add_database('old')}, name => 'converting');
 $n1->poll_sql(q{SELECT state = 'converting' AND applied > 1 FROM paxos.databases WHERE name = 'old'});
-like($n1->try('SELECT', database => 'old')->{err}, qr/being created or dropped/, 'nobody gets in meanwhile');
+like($n1->try('SELECT', database => 'old')->{err}, qr/being created, renamed or dropped/, 'nobody gets in meanwhile');
 $n1->sql(q{SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE application_name = 'converting'});
 is($n1->finish_sql($converting)->{sqlstate}, '57014', 'a conversion is canceled');
 kill 'CONT', $steward, $other_steward;
@@ -120,7 +120,7 @@ $n1->sql('CREATE DATABASE clash');
 $n3->start;
 $n3->poll_sql(q{SELECT count(*) FROM paxos.alarms WHERE alarm = 'database'}, 1);
 like($n3->sql(q{SELECT problem FROM paxos.databases WHERE name = 'clash' AND state = 'ready'}), qr/in the way/, 'a local database of the same name raises an alarm');
-is($n3->sql("SET ROLE pg_$_->[0]; SELECT problem ~ 'in the way' FROM paxos.$_->[1] WHERE name = 'clash' AND problem IS NOT NULL"),
+is($n3->sql("SET ROLE pg_$_->[0]; SELECT problem ~ 'in the way' FROM paxos.$_->[1] WHERE name = 'clash' AND problem IS NOT NULL AND NOT usable"),
 	$_->[0] eq 'read_all_stats' ? 't' : 'f', "... whose reason in paxos.$_->[1] needs a privilege: $_->[0]")
   for map { ([ 'read_all_stats', $_ ], [ 'signal_backend', $_ ]) } qw(databases cluster_databases);
 unlink $n3->datadir . '/global/pg_internal.init';
