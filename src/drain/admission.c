@@ -184,7 +184,7 @@ static void
 refuse_unfinished(const char *name)
 {
 	ereport(FATAL, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
-					errmsg("database \"%s\" is being created or dropped on this server", name),
+					errmsg("database \"%s\" is being created, renamed or dropped on this server", name),
 					errhint("Connect to another node.")));
 }
 
@@ -198,7 +198,7 @@ check_place(const Port *port, int cluster, int status)
 
 	is_further = paxos_place_get(cluster, &place);
 	if (paxos_n_places == 0 || RecoveryInProgress() || IsBinaryUpgrade ||
-		(is_further ? place.ready
+		(is_further ? place.ready && !paxos_place_is_misnamed(cluster)
 					: cluster >= 0 || !paxos_listing_copy(&listing) ||
 						  paxos_listed(&listing, 0, port->database_name) == NULL))
 		return;
@@ -283,16 +283,13 @@ must_be_current(const Port *port, int cluster, Oid role)
 
 /* The steward follows the root's log a moment later.  A database that the log has never known is for superusers to repair. */
 static bool
-is_place_outdated(int cluster)
+is_dropped(int cluster)
 {
 	PaxosListing listing;
 	PaxosDatabasePlace place;
-	const PaxosListed *row;
 
-	if (!paxos_place_get(cluster, &place) || !paxos_listing_copy(&listing) || !listing.whole)
-		return false;
-	row = paxos_listed(&listing, place.number, NULL);
-	return row == NULL || strcmp(NameStr(place.name), NameStr(row->name)) != 0;
+	return paxos_place_get(cluster, &place) && paxos_listing_copy(&listing) && listing.whole &&
+		   paxos_listed(&listing, place.number, NULL) == NULL;
 }
 
 /* PostgreSQL goes on to check the role and the database, and does so by the new catalogs. */
@@ -325,7 +322,7 @@ check_current(const Port *port, int cluster, int status)
 	InvalidateCatalogSnapshot();
 	paxos_login_check_password(port);
 	check_place(port, cluster, status);
-	if (is_place_outdated(cluster))
+	if (is_dropped(cluster))
 		refuse_unfinished(port->database_name);
 }
 

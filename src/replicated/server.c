@@ -28,6 +28,7 @@
 #include "utils/snapmgr.h"
 
 #include "base/own_scan.h"
+#include "base/places.h"
 #include "base/shmem.h"
 #include "replicated/own_table.h"
 #include "replicated/server.h"
@@ -441,6 +442,22 @@ bool
 paxos_server_is_whole(void)
 {
 	return shared != NULL && *(volatile bool *) &shared->listing.whole;
+}
+
+bool
+paxos_place_is_misnamed(int cluster)
+{
+	PaxosDatabasePlace place;
+	const PaxosListed *row;
+	bool differs;
+
+	if (!paxos_place_get(cluster, &place))
+		return false;
+	LWLockAcquire(lock, LW_SHARED);
+	row = paxos_listed(&shared->listing, place.number, NULL);
+	differs = row != NULL && strcmp(NameStr(row->name), NameStr(place.name)) != 0;
+	LWLockRelease(lock);
+	return differs;
 }
 
 int64

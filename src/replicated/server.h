@@ -81,6 +81,9 @@ extern const PaxosListed *paxos_listed(const PaxosListing *listing, int64 number
 extern bool paxos_listing_copy(PaxosListing *listing);
 extern bool paxos_server_is_whole(void);
 
+/* By that copy, has the further database a name that the steward has not given it yet? */
+extern bool paxos_place_is_misnamed(int cluster);
+
 /* The last FENCE that is committed in that further database, as far as it has been noted since the start. */
 extern int64 paxos_fence_of(int cluster);
 

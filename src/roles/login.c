@@ -22,6 +22,7 @@
 #include "access/htup_details.h"
 #include "access/xact.h"
 #include "catalog/pg_authid.h"
+#include "catalog/pg_database.h"
 #include "libpq/crypt.h"
 #include "miscadmin.h"
 #include "replication/walsender.h"
@@ -40,6 +41,7 @@
 #include "reads/availability.h"
 #include "replicated/closed.h"
 #include "replicated/database.h"
+#include "replicated/server.h"
 #include "roles/login.h"
 #include "session/missed_ddl.h"
 #include "session/wait.h"
@@ -96,6 +98,15 @@ check_again(const Port *port)
 						errmsg("role \"%s\" is not permitted to log in", port->user_name)));
 	ReleaseSysCache(row);
 	paxos_login_check_password(port);
+	if (paxos_place_is_misnamed(paxos_cluster))
+		ereport(FATAL, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
+						errmsg("database \"%s\" has been renamed", port->database_name),
+						errhint("Connect again.")));
+	row = SearchSysCacheCopy1(DATABASEOID, ObjectIdGetDatum(MyDatabaseId));
+	if (row != NULL && !((Form_pg_database) GETSTRUCT(row))->datallowconn)
+		ereport(FATAL, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("database \"%s\" is not currently accepting connections",
+							   port->database_name)));
 	if (!DatumGetBool(DirectFunctionCall3(has_database_privilege_id_id, ObjectIdGetDatum(role),
 										  ObjectIdGetDatum(MyDatabaseId),
 										  CStringGetTextDatum("CONNECT"))))

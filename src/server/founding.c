@@ -30,6 +30,7 @@
 #include "base/sql_function.h"
 #include "base/version.h"
 #include "replicated/closed.h"
+#include "replicated/database.h"
 #include "roles/replicated.h"
 #include "server/following.h"
 #include "server/founding.h"
@@ -116,7 +117,8 @@ paxos_founding_alone(const PaxosMember *self)
 	paxos_founding_await_workers();
 	paxos_acceptor_lock_acquire();
 	PushActiveSnapshot(GetLatestSnapshot());
-	paxos_require_new_node();
+	if (!paxos_database_replicated()) /* a copy goes on from the slot of its template */
+		paxos_require_new_node();
 	paxos_replicated_roles_clear();
 	paxos_identity_adopt(&row);
 	paxos_node_row_write(&row);

@@ -26,6 +26,7 @@
 #include "utils/guc.h"
 #include "utils/inval.h"
 
+#include "acceptor/node.h"
 #include "admin/form.h"
 #include "admin/form_node.h"
 #include "admin/leave.h"
@@ -46,6 +47,7 @@
 #include "replicated/own_table.h"
 #include "roles/deparse.h"
 #include "base/version.h"
+#include "sequences/mode.h"
 #include "server/beginning.h"
 #include "server/following.h"
 #include "server/founding.h"
@@ -217,7 +219,15 @@ install(const PaxosRootView *root, bool is_founder)
 	(void) query(psprintf("CREATE EXTENSION paxos_ext SCHEMA %s", schema));
 }
 
-/* A copy of a replicated database has the identity and the log of its template.  Returns NULL unless the extension is new. */
+/* It has the identity and the log of its template.  While a member runs 1.4, it is converted again, which that one can follow. */
+static bool
+is_copy(const PaxosDatabasePlace *place)
+{
+	return place->founder && !place->existed && paxos_has_root_ids(place->number) &&
+		   paxos_database_replicates_all_kinds() && paxos_node_applied() > 0;
+}
+
+/* Returns NULL unless the extension is new. */
 static char *
 prepare(const void *argument)
 {
@@ -233,7 +243,10 @@ prepare(const void *argument)
 	else
 	{
 		(void) query("ALTER EXTENSION paxos_ext UPDATE");
-		paxos_leave_here(true);
+		if (is_copy(&place))
+			paxos_leave_as_copy();
+		else
+			paxos_leave_here(true);
 	}
 	paxos_own_table_clear("further_database");
 	rel = table_open(paxos_internal_relid("further_database"), RowExclusiveLock);
@@ -286,7 +299,10 @@ found(const void *argument)
 
 	/* As in a superuser's session, which is what the conversion is made for. */
 	paxos_refuses_user_code = false;
-	(void) query(psprintf("SELECT %s.paxos_replicate_database()", schema));
+	if (paxos_database_replicated())
+		paxos_sequences_make_ordered(); /* interleaved ones depend on the template's node ids */
+	else
+		(void) query(psprintf("SELECT %s.paxos_replicate_database()", schema));
 	paxos_errand_commit();
 
 	if (paxos_has_root_ids(number))
