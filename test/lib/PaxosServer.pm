@@ -11,7 +11,7 @@ use warnings;
 use Exporter 'import';
 use PaxosCluster;
 
-our @EXPORT = qw(whole_cluster databases_of await_databases await_in steward_of worker_of);
+our @EXPORT = qw(whole_cluster databases_of await_databases await_in steward_of worker_of slow_table hold_slow_learners);
 
 sub whole_cluster
 {
@@ -58,5 +58,27 @@ sub worker_of
 }
 
 sub steward_of { return worker_of($_[0], 'steward'); }
+
+# Creates a table "item", each row of which takes the node $slow some seconds.
+sub slow_table
+{
+	my ($node, $slow, %opt) = @_;
+	$node->sql(qq{CREATE FUNCTION slow(int) RETURNS int IMMUTABLE LANGUAGE plpgsql
+			AS 'BEGIN PERFORM pg_sleep(5) WHERE current_setting(''port'') = ''$slow->{port}''; RETURN \$1; END';
+		CREATE TABLE item (id int PRIMARY KEY); CREATE INDEX ON item (slow(id)); GRANT SELECT ON item TO PUBLIC}, %opt);
+}
+
+# Stops so many learners while they are at such a row, and returns their process IDs.
+sub hold_slow_learners
+{
+	my ($node, $n) = @_;
+	my %held;
+	PaxosCluster::poll("$n slow learners", sub {
+		my @found = split /\n/, $node->sql(q{SELECT pid FROM pg_stat_activity WHERE backend_type = 'paxos learner' AND wait_event = 'PgSleep'}, database => 'template1');
+		PaxosCluster::stand_still(grep { !$held{$_}++ } @found);
+		return keys %held >= $n;
+	});
+	return keys %held;
+}
 
 1;

@@ -10,33 +10,30 @@ my $n1 = $c->node(1);
 my $root = $c->{database};
 my @names = qw(a b c);
 
-# A copy takes as long as the server has a file of the database's name.
-$n1->sql('CREATE ROLE clerk LOGIN; CREATE ROLE doomed');
-$n1->sql("CREATE DATABASE $_; ALTER ROLE clerk IN DATABASE $_ SET work_mem = '5MB'") for @names;
-$n1->sql(q{CREATE FUNCTION slow(int) RETURNS int IMMUTABLE LANGUAGE plpgsql
-		AS $$ BEGIN WHILE (pg_stat_file('hold_' || current_database(), true)).size IS NOT NULL LOOP PERFORM pg_sleep(0.05); END LOOP; RETURN $1; END $$;
-	CREATE TABLE item (id int PRIMARY KEY); CREATE INDEX ON item (slow(id)); GRANT SELECT ON item TO clerk; INSERT INTO item VALUES (1)},
-	database => $_) for $root, @names;
-
 my $n4 = $c->add_server;
 $n4->conf("paxos.max_databases = 3\npaxos.yield_timeout = '200ms'");
 $n4->start;
 $n4->create_extension;
-for ($root, @names) { open my $f, '>', $n4->datadir . "/hold_$_" or die $!; }
-sub let_go { unlink $n4->datadir . "/hold_$_" for @_; }
+
+$n1->sql('CREATE ROLE clerk LOGIN; CREATE ROLE doomed');
+$n1->sql("CREATE DATABASE $_; ALTER ROLE clerk IN DATABASE $_ SET work_mem = '5MB'") for @names;
+for my $name ($root, @names)
+{
+	slow_table($n1, $n4, database => $name);
+	$n1->sql('INSERT INTO item VALUES (1)', database => $name);
+}
+
 sub on_n4 { return $n4->sql($_[0], database => 'template1'); }
 sub await_n4 { await_in($n4, 'template1', @_); }
-my $HELD = q{SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'paxos learner' AND wait_event = 'PgSleep'};
 sub loads { return scalar(() = $n4->log_since(0) =~ /loading a snapshot/g); }
 
 my $adding = $n1->start_sql("SELECT paxos_add_member('" . $n4->member_conninfo . "', 'node4')");
-await_n4($HELD, 1);
+my @held = hold_slow_learners($n4, 1);
 is($n1->sql('SELECT inet_server_port()', user => $_, database => "a host=127.0.0.1,127.0.0.1 port=$n4->{port},$n1->{port}"), $n1->{port},
 	"while the root is copied, $_ goes on to the next host of a further database") for qw(clerk postgres);
-let_go($root);
-
-PaxosCluster::poll('the further snapshots have begun', sub { loads() >= 3 });
-await_n4($HELD, 2);
+kill 'CONT', @held;
+PaxosCluster::poll('the root has been copied', sub { $n4->log_since(0) =~ /loaded a snapshot/ });
+@held = hold_slow_learners($n4, 2);
 
 # ---- roles change meanwhile ----
 $n1->sql(q{ALTER ROLE clerk SET work_mem = '6MB'; ALTER ROLE clerk SET temp_buffers = '7MB'});
@@ -47,7 +44,7 @@ PaxosCluster::poll('the root waits', sub { $n4->log_since(0) =~ /waiting for dat
 is(on_n4(q{SELECT count(*) FROM pg_roles WHERE rolname = 'doomed'}), 1, 'DROP ROLE waits for them');
 is(loads(), 3, 'and so does the third database');
 
-let_go(@names);
+kill 'CONT', @held;
 await_databases('a b c', $n4);
 await_n4(q{SELECT count(*) FROM pg_roles WHERE rolname = 'doomed'}, 0);
 PaxosCluster::poll("$_ serves", sub { $n4->sql(q{SELECT count(*), current_setting('work_mem') FROM item}, database => $_, user => 'clerk') eq '1|5MB' }) for @names;

@@ -16,7 +16,7 @@ close $f;
 $late->reload;
 $ENV{PGPASSWORD} = 'former';
 
-# Other clients of a replicated server are not let in at all (1910).
+# Other clients of a replicated server are not let in at all (1913).
 $ENV{PGOPTIONS} = '-c paxos.read_consistency=linearizable';
 
 my $PLAN = 'CREATE TABLE plan (what text PRIMARY KEY); GRANT ALL ON plan TO PUBLIC';

@@ -25,13 +25,6 @@ $n1->sql(q{SELECT paxos_transfer_leadership('node1'); CREATE ROLE payroll; CREAT
 	CREATE ROLE rotated LOGIN PASSWORD 'old'; CREATE ROLE watcher LOGIN IN ROLE pg_monitor; CREATE DATABASE shop});
 $n1->sql(q{CREATE TABLE salary (id int PRIMARY KEY, amount text); INSERT INTO salary VALUES (1, 'old'); GRANT ALL ON salary TO payroll}, @shop);
 
-# Applying a row of this table takes as long as the server has a file "hold".
-$n1->sql(q{CREATE FUNCTION slow(int) RETURNS int IMMUTABLE LANGUAGE plpgsql
-		AS $$ BEGIN WHILE (pg_stat_file('hold', true)).size IS NOT NULL LOOP PERFORM pg_sleep(0.05); END LOOP; RETURN $1; END $$;
-	CREATE TABLE bulk (id int PRIMARY KEY); CREATE INDEX ON bulk (slow(id))});
-sub hold { for (@_) { open my $f, '>', $_->datadir . '/hold' or die $!; } }
-sub let_go { unlink $_->datadir . '/hold' for @_; }
-
 # The node that a client gets which tries node 3 first.
 sub served_by
 {
@@ -40,7 +33,13 @@ sub served_by
 		database => "$database host=127.0.0.1,127.0.0.1 port=$n3->{port},$n1->{port} password=" . ($password // 'none'));
 	return !$r->{ok} ? $r->{err} : $r->{out} =~ /$n1->{port}/ ? 'node1' : 'node3';
 }
-sub waits_for_log { $n3->poll_sql("SELECT state = 'active' OR wait_event_type = 'Extension' FROM pg_stat_activity WHERE pid = $_[0]{pid}"); }
+
+sub has_begun
+{
+	my ($session) = @_;
+	PaxosCluster::poll('the statement waits or ends',
+		sub { $session->answered || $n3->sql("SELECT wait_event_type FROM pg_stat_activity WHERE pid = $session->{pid}") eq 'Extension' });
+}
 
 # ---- all members confirm ----
 $c->await_equal;
@@ -67,7 +66,7 @@ $n1->sql(q{UPDATE salary SET amount = 'secret' WHERE id = 1}, @shop);
 $open{reads}->ask('SELECT amount FROM salary WHERE id = 1');
 $open{writes}->ask(q{UPDATE salary SET amount = 'mine' WHERE id = 1});
 $open{began}->ask(q{INSERT INTO salary VALUES (3, 'mine'); COMMIT;});
-waits_for_log($_) for values %open;
+has_begun($_) for values %open;
 
 for my $database ('shop', $root)
 {
@@ -92,24 +91,27 @@ await_in($n3, 'shop', 'SELECT count(*) FROM salary', 2);
 is(served_by('shop', 'rotated', 'new'), 'node3', 'the node serves again');
 
 # ---- all apply workers are busy with the same command ----
-hold($c->nodes);
-my $inserting = $n1->start_sql(q{SET paxos.row_locks = local; INSERT INTO bulk VALUES (1)});
-$n3->poll_sql(q{SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'paxos learner' AND wait_event = 'PgSleep'}, 1);
+$c->await_equal;
+my @learners = map { worker_of($_, 'learner') } $c->nodes;
+my $writer = $n1->session;
+PaxosCluster::stand_still(@learners);
+$writer->ask(q{SELECT paxos_kv_put('k', '1') IS NOT NULL});
 PaxosCluster::poll('node 3 is late', sub { $n3->sql('SHOW transaction_read_only') eq 'on' });
 is(served_by($root, 'clerk') . served_by('shop', 'clerk'), 'node3node3', 'logins go on if no node is further');
-let_go($c->nodes);
-ok($n1->finish_sql($inserting)->{ok}, 'and the command ends');
+kill 'CONT', @learners;
+is($writer->answer, 't', 'and the command ends');
 
 # ---- a backlog after a start, without any entry in the further log ----
 $n1->sql('GRANT payroll TO clerk');
+slow_table($n1, $n3);
 $n3->stop;
-$n1->sql('INSERT INTO bulk VALUES (2)');
-hold($n3);
+$n1->sql('INSERT INTO item VALUES (1)');
 $n3->start;
+($learner) = hold_slow_learners($n3, 1);
 $n3->poll_sql(q{SET paxos.read_consistency = local; SELECT usable FROM paxos.databases WHERE name = 'shop'});
 is(served_by('shop', 'clerk'), 'node1', 'after a start, no database takes a login before the root has caught up');
 $n3->fails(q{SET paxos.statement_timeout = '1s'; TABLE salary}, '57P03', qr/roles of this node are not up to date/, '... or serves a read', @shop);
-let_go($n3);
+kill 'CONT', $learner;
 PaxosCluster::poll('node 3 serves', sub { served_by('shop', 'clerk') eq 'node3' });
 pass('no session of the root is needed to end that');
 
