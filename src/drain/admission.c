@@ -263,6 +263,7 @@ chooses_consistency(const Port *port)
 	return port->cmdline_options != NULL && strstr(port->cmdline_options, name) != NULL;
 }
 
+/* 'role' is invalid if the login would fail.  A point-in-time recovery ends with a dump (hooks/user_session.c). */
 static bool
 must_be_current(const Port *port, int cluster, Oid role)
 {
@@ -278,7 +279,7 @@ must_be_current(const Port *port, int cluster, Oid role)
 	return !OidIsValid(role) ||
 		   !(superuser_arg(role) || paxos_role_belongs(role, ROLE_PG_MONITOR) ||
 			 paxos_role_belongs(role, get_role_oid(PAXOS_PEER_ROLE, true)) ||
-			 chooses_consistency(port));
+			 chooses_consistency(port) || (is_dump && paxos_shared->from_base_backup));
 }
 
 /* The steward follows the root's log a moment later.  A database that the log has never known is for superusers to repair. */

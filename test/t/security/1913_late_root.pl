@@ -95,7 +95,7 @@ $c->await_equal;
 my @learners = map { worker_of($_, 'learner') } $c->nodes;
 my $writer = $n1->session;
 PaxosCluster::stand_still(@learners);
-$writer->ask(q{SELECT paxos_kv_put('k', '1') IS NOT NULL});
+$writer->ask(q{SELECT applied FROM paxos_kv_put('k', '1')});
 PaxosCluster::poll('node 3 is late', sub { $n3->sql('SHOW transaction_read_only') eq 'on' });
 is(served_by($root, 'clerk') . served_by('shop', 'clerk'), 'node3node3', 'logins go on if no node is further');
 kill 'CONT', @learners;
