@@ -16,7 +16,7 @@ owner: app
 forceRevision: 0
 
 # Settings of PostgreSQL, as in {max_connections: 200}.  "paxosctl config" cannot change these.
-# A new cluster has room for 8 further databases.  {paxos.max_databases: 16} makes room for more.
+# A new cluster has room for 16 further databases.  {paxos.max_databases: 32} makes room for more.
 settings: {}
 
 # Further environment variables, in the form of a container's "env".

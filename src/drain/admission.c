@@ -132,7 +132,8 @@ claims_to_be_ours(void)
 static Access
 access_of(Oid role)
 {
-	bool only_ours = is_further && !is_damaged() && !claims_to_be_ours();
+	bool only_ours = is_further && !is_damaged() && !claims_to_be_ours() &&
+					 !paxos_closed_admits_administrators();
 
 	if (superuser_arg(role))
 		return only_ours ? REFUSED : OPERATES;

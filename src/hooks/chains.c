@@ -85,6 +85,7 @@
 #include "schedulers/partman.h"
 #include "schedulers/unschedule.h"
 #include "sequences/calls.h"
+#include "server/local.h"
 #include "server/statements.h"
 #include "session/watchdog.h"
 #include "writeset/alone.h"
@@ -330,6 +331,7 @@ static PaxosUtilityHandler *const utility_chain[] = {
 	paxos_large_object_utility, /* locks objects, and captures them after the rest has run */
 	paxos_analyze_utility,
 	paxos_server_utility,
+	paxos_local_database_utility,
 	paxos_other_database_utility, /* can skip the next one */
 	paxos_guard_utility,          /* the rest sees only what this node executes or tries */
 	paxos_read_utility,
@@ -365,6 +367,7 @@ static PaxosAccessHandler *const access_chain[] = {
 /* Then these, if an object is created, altered or dropped. */
 static PaxosAccessHandler *const change_chain[] = {
 	paxos_own_access_check_trigger,
+	paxos_local_database_access,
 	paxos_explicit_operators_access,
 	paxos_journal_drop_access,
 	paxos_mark_access,

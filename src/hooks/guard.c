@@ -98,6 +98,7 @@
 #include "roles/origin.h"
 #include "roles/other_database.h"
 #include "sequences/serial.h"
+#include "server/whole.h"
 #include "table_locks/rebuild.h"
 #include "tables/locked.h"
 #include "tables/object.h"
@@ -461,6 +462,8 @@ drop_own_extension(PaxosUtility *u)
 	PG_END_TRY();
 	if (stops_workers)
 		paxos_node_reload_at_commit();
+	else if (paxos_in_cluster_database())
+		(void) paxos_for_all_databases(PAXOS_ALL_DROP_EXTENSION, NULL, NULL);
 }
 
 void

@@ -48,7 +48,9 @@
 #include "utils/timestamp.h"
 
 #include "base/clusters.h"
+#include "base/places.h"
 #include "base/settings.h"
+#include "base/shmem.h"
 #include "replicated/closed.h"
 #include "replicated/database.h"
 #include "tables/table.h"
@@ -99,6 +101,20 @@ bool
 paxos_is_closed(void)
 {
 	return pg_atomic_read_u64(&marks[paxos_cluster]) == PAXOS_MARK_CLOSED;
+}
+
+/*
+ * The programs of a major upgrade visit every database of a server that has left, and administrators and monitors expect
+ * "postgres" on any server.  Other further databases refuse them, so that an application of a superuser tries its next host.
+ */
+bool
+paxos_closed_admits_administrators(void)
+{
+	PaxosDatabasePlace place;
+
+	return paxos_place_get(paxos_cluster, &place) && place.ready &&
+		   (namestrcmp(&place.name, "postgres") == 0 ||
+			*(volatile PaxosMembership *) &paxos_shared_of(PAXOS_ROOT)->membership < PAXOS_FORMING);
 }
 
 /* ---- the catalog ---- */
@@ -159,6 +175,12 @@ is_marked(Oid database)
 	UnregisterSnapshot(snapshot);
 	table_close(rel, AccessShareLock);
 	return closed;
+}
+
+bool
+paxos_has_mark(void)
+{
+	return is_marked(MyDatabaseId);
 }
 
 void

@@ -25,6 +25,12 @@ extern pg_atomic_uint64 *paxos_mark_of(int cluster);
 /* Is the database of this process's cluster closed?  Takes no lock. */
 extern bool paxos_is_closed(void);
 
+/* Does this process's further database, while it is closed, admit superusers and monitors as the root does? */
+extern bool paxos_closed_admits_administrators(void);
+
+/* Has the current database the mark?  It need not have a cluster. */
+extern bool paxos_has_mark(void);
+
 /* Sets or removes the mark of the current database.  That takes effect with the transaction, which is flushed if it changes. */
 extern void paxos_set_closed(bool closed);
 

@@ -159,7 +159,10 @@ own_number(void)
 			   : NULL;
 }
 
-/* What initdb has made has lower OIDs. */
+/*
+ * What initdb has made has lower OIDs.  A closed database is what a major upgrade has left of a replicated one.  Monitors stay in
+ * "postgres" for ever, so its sessions are ended, once the place keeps new ones out.
+ */
 static char *
 inspect(const void *argument)
 {
@@ -167,11 +170,17 @@ inspect(const void *argument)
 
 	if (number != NULL)
 		return number;
+	if (paxos_place_of_database(MyDatabaseId) >= 0)
+		(void) query("SELECT count(pg_terminate_backend(pid, 5000)) FROM pg_stat_activity"
+					 " WHERE datname = current_database() AND datname = 'postgres'");
+	if (paxos_has_mark() && extension_schema() == NULL)
+		return "0";
 	return query("SELECT -(EXISTS (SELECT FROM pg_depend WHERE objid >= 16384)"
 				 " OR EXISTS (SELECT FROM pg_namespace WHERE oid >= 16384 AND nspname !~ '^pg_')"
 				 " OR EXISTS (SELECT FROM pg_largeobject_metadata)"
 				 " OR EXISTS (SELECT FROM pg_publication)"
 				 " OR EXISTS (SELECT FROM pg_stat_activity WHERE datname = current_database()"
+				 "  AND datname <> 'postgres'"
 				 "  AND backend_type = 'client backend' AND application_name !~ '^paxos'))::int");
 }
 

@@ -488,8 +488,8 @@ may_concern_server(const Node *stmt, const char *name)
 		!IsTransactionState())
 		return false;
 	if (IsA(stmt, CreatedbStmt))
-		return paxos_cluster_named(name) < 0 && may_create_databases() &&
-			   !paxos_is_meant_for_this_node();
+		return paxos_cluster_named(name) < 0 && strcmp(name, "template1") != 0 &&
+			   may_create_databases() && !paxos_is_meant_for_this_node();
 	return database_named(name) == NULL || PaxosIsFurther(paxos_cluster_find(name));
 }
 

@@ -20,6 +20,7 @@
 #include "base/places.h"
 #include "base/settings.h"
 #include "base/sleep.h"
+#include "base/subtransaction.h"
 #include "server/further.h"
 #include "server/standing.h"
 #include "server/whole.h"
@@ -45,6 +46,48 @@ call(const char *function)
 		0, NULL);
 }
 
+static void
+execute_drop(void *arg)
+{
+	(void) paxos_server_query("DROP EXTENSION paxos_ext", 0, NULL);
+}
+
+/* No user has created it here, so none has to drop it.  But a user's objects do not go with it. */
+static bool
+drop_extension(void)
+{
+	ErrorData *error = paxos_catch_error(execute_drop, NULL);
+
+	if (error != NULL && error->sqlerrcode != ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST)
+		ReThrowError(error);
+	if (error != NULL)
+		ereport(WARNING, (errmsg("database \"%s\" keeps extension \"paxos_ext\"", paxos_database),
+						  error->detail != NULL ? errdetail_internal("%s", error->detail) : 0,
+						  errhint("Drop these objects and the extension in that database.")));
+	return error == NULL;
+}
+
+/* The place goes on keeping clients out.  If the server joins again, the steward prepares the database like any other member's. */
+static void
+drop_extension_after_leaving(void)
+{
+	PaxosDatabasePlace place;
+
+	if (!paxos_place_get(paxos_cluster, &place) || !drop_extension())
+		return;
+	place.prepared = false;
+	place.founder = false;
+	paxos_place_update(paxos_cluster, &place);
+}
+
+static void
+detach(bool force)
+{
+	paxos_detach_here(force);
+	paxos_errand_commit();
+	(void) drop_extension();
+}
+
 static char *
 in_one_database(const void *argument)
 {
@@ -52,6 +95,8 @@ in_one_database(const void *argument)
 	PaxosMembership membership = paxos_await_membership();
 	const char *params[] = {paxos_conninfo_for(task->as.conninfo, paxos_database), task->as.name};
 
+	if (task->what == PAXOS_ALL_DROP_EXTENSION && membership == PAXOS_NO_CLUSTER)
+		drop_extension_after_leaving();
 	if (membership < PAXOS_FORMING)
 		return NULL;
 	if (task->what == PAXOS_ALL_DRAIN && membership == PAXOS_MEMBER)
@@ -65,10 +110,10 @@ in_one_database(const void *argument)
 	else if (task->what == PAXOS_ALL_DETACH)
 	{
 		paxos_check_detach_here(membership);
-		paxos_detach_here(false);
+		detach(false);
 	}
 	else if (task->what == PAXOS_ALL_FORCE_DETACH)
-		paxos_detach_here(true);
+		detach(true);
 	else if (task->what == PAXOS_ALL_TRUST && membership == PAXOS_FENCED)
 		(void) call("paxos_trust_node(true)");
 	else if (task->what == PAXOS_ALL_RECOVER)
@@ -98,7 +143,8 @@ paxos_for_all_databases(PaxosForAll what, const char *conninfo, const char *name
 		ErrorContextCallback context = {error_context_stack, name_database, NameStr(place.name)};
 		char *answer;
 
-		if (!paxos_place_get(cluster, &place) || !place.ready || place.database == MyDatabaseId)
+		if (!paxos_place_get(cluster, &place) || !place.ready || !place.prepared ||
+			place.database == MyDatabaseId)
 			continue;
 		error_context_stack = &context;
 		answer = paxos_errand(cluster, place.database, in_one_database, &task, sizeof(task));

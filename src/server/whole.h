@@ -13,6 +13,7 @@ typedef enum PaxosForAll
 	PAXOS_ALL_CHECK_DETACH, /* catches up, and fails if a detachment would lose something */
 	PAXOS_ALL_DETACH,
 	PAXOS_ALL_FORCE_DETACH,
+	PAXOS_ALL_DROP_EXTENSION, /* where the server has left */
 	PAXOS_ALL_RECOVER,
 	PAXOS_ALL_TRUST
 } PaxosForAll;

@@ -4,38 +4,59 @@
  *
  * The waits are a graph.  A session with several blockers appears below each of them, but those that it blocks in turn are
  * listed only once.  That also ends a cycle, which can be seen until the deadlock is detected.
+ *
+ * The root lists the sessions of all databases, but only a database itself knows what they wait for.
  */
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "commands.h"
+#include "further.h"
 #include "options.h"
 #include "report.h"
 #include "server.h"
 #include "table.h"
 
+/* Nodes are named, because a database that version 1.4 has made has its own numbers for them. */
+#define WAITS                                                                                                       \
+	"SELECT jsonb_build_array(jsonb_build_object('locks', ARRAY(SELECT to_jsonb(w) || jsonb_build_object("          \
+	" 'member', (SELECT name FROM paxos.members WHERE node_id = w.node),"                                           \
+	" 'blocker_member', (SELECT name FROM paxos.members WHERE node_id = w.blocker_node)) FROM paxos.lock_waits w)," \
+	" 'others', ARRAY(SELECT to_jsonb(a) FROM (SELECT node_name, pid, waits_for FROM paxos.stat_activity"           \
+	"  WHERE waits_for IS NOT NULL) a))) || $1::jsonb AS waits"
+
 /*
  * The sessions of clients, and whatever else takes part in a wait.  That includes prepared transactions, leases, and the
  * processes of a node that has not answered.  Any client can take the application name of a node, but not its role.
+ * $1 has the WAITS of further databases.
  */
-#define SESSIONS                                                                                      \
-	"WITH a AS MATERIALIZED (SELECT node || ':' || pid AS key, * FROM paxos.stat_activity), "         \
-	"w AS MATERIALIZED (SELECT node || ':' || pid AS key, *, "                                        \
-	" coalesce(blocker_node || ':' || blocker_pid, 'lease ' || blocker_session, 'lease') AS blocker," \
-	" concat_ws(' on ', mode, coalesce(relation, object)) AS lock FROM paxos.lock_waits), "           \
-	"k(key, node, pid) AS (SELECT key, node, pid FROM w "                                             \
-	" UNION SELECT blocker, blocker_node, blocker_pid FROM w "                                        \
-	" UNION SELECT key, node, pid FROM a WHERE NOT self AND datname IS NOT NULL "                     \
-	"  AND coalesce(backend_type, '') NOT LIKE 'paxos %' "                                            \
-	"  AND NOT (application_name ~ '^paxos(_ext)? ' AND EXISTS (SELECT FROM pg_roles r "              \
-	"   WHERE rolname = usename AND pg_has_role(r.oid, 'paxos_peer', 'USAGE')))), "                   \
-	"s AS (SELECT key, k.node AS node_id, m.name, k.pid, usename AS user, datname AS database, "      \
-	" application_name, client_addr, xact_start, query, "                                             \
-	" CASE WHEN k.pid = 0 THEN 'prepared transaction' WHEN k.pid IS NULL THEN key "                   \
-	"  ELSE a.state END AS state, "                                                                   \
-	" coalesce((SELECT min(lock) FROM w WHERE w.key = k.key), waits_for) AS waits_for "               \
-	" FROM k LEFT JOIN a USING (key) LEFT JOIN paxos.members m ON m.node_id = k.node), "              \
-	"missing AS (SELECT coalesce(jsonb_agg(name), '[]') AS missing FROM paxos.members "               \
+#define SESSIONS                                                                                                   \
+	"WITH a AS MATERIALIZED (SELECT node || ':' || pid AS key, * FROM paxos.stat_activity), "                      \
+	"further(d) AS (SELECT jsonb_array_elements($1::jsonb)), "                                                     \
+	"l AS (SELECT node, pid, blocker_node, blocker_pid, blocker_session, mode, relation, object "                  \
+	" FROM paxos.lock_waits UNION ALL "                                                                            \
+	" SELECT m.node_id, pid, b.node_id, blocker_pid, blocker_session, mode, relation, object "                     \
+	" FROM further, jsonb_to_recordset(d->'locks') f(member text, pid int, blocker_member text, "                  \
+	"  blocker_pid int, blocker_session bigint, mode text, relation text, object text) "                           \
+	" JOIN paxos.members m ON m.name = f.member LEFT JOIN paxos.members b ON b.name = blocker_member), "           \
+	"o AS (SELECT f.* FROM further, jsonb_to_recordset(d->'others') f(node_name text, pid int, waits_for text)), " \
+	"w AS MATERIALIZED (SELECT node || ':' || pid AS key, *, "                                                     \
+	" coalesce(blocker_node || ':' || blocker_pid, 'lease ' || blocker_session, 'lease') AS blocker,"              \
+	" concat_ws(' on ', mode, coalesce(relation, object)) AS lock FROM l), "                                       \
+	"k(key, node, pid) AS (SELECT key, node, pid FROM w "                                                          \
+	" UNION SELECT blocker, blocker_node, blocker_pid FROM w "                                                     \
+	" UNION SELECT key, node, pid FROM a WHERE NOT self AND datname IS NOT NULL "                                  \
+	"  AND coalesce(backend_type, '') NOT LIKE 'paxos %' "                                                         \
+	"  AND NOT (application_name ~ '^paxos(_ext)? ' AND EXISTS (SELECT FROM pg_roles r "                           \
+	"   WHERE rolname = usename AND pg_has_role(r.oid, 'paxos_peer', 'USAGE')))), "                                \
+	"s AS (SELECT key, k.node AS node_id, m.name, k.pid, usename AS user, datname AS database, "                   \
+	" application_name, client_addr, xact_start, query, "                                                          \
+	" CASE WHEN k.pid = 0 THEN 'prepared transaction' WHEN k.pid IS NULL THEN key "                                \
+	"  ELSE a.state END AS state, "                                                                                \
+	" coalesce((SELECT min(lock) FROM w WHERE w.key = k.key), waits_for, "                                         \
+	"  (SELECT min(o.waits_for) FROM o WHERE (o.node_name, o.pid) = (m.name, k.pid))) AS waits_for "               \
+	" FROM k LEFT JOIN a USING (key) LEFT JOIN paxos.members m ON m.node_id = k.node), "                           \
+	"missing AS (SELECT coalesce(jsonb_agg(name), '[]') AS missing FROM paxos.members "                            \
 	" WHERE node_id NOT IN (SELECT node FROM a)) "
 
 /* A row for each session and blocker, with the oldest transactions first; or one row without a key. */
@@ -115,6 +136,34 @@ print_tree(const PGresult *rows)
 	free(tree.shown);
 }
 
+/* Asking costs a round of all members, so it is left out where no session is active. */
+static const char *
+waits_of_further_databases(void)
+{
+	const char *waits = "[]";
+	PGresult *busy;
+
+	if (!replicates_server(server.conn))
+		return waits;
+	busy =
+		query(server.conn,
+			  "SELECT name FROM paxos.databases WHERE state = 'ready' AND name IN "
+			  "(SELECT datname FROM paxos.stat_activity WHERE state IS NULL OR state !~ '^idle')",
+			  NO_PARAMETERS);
+	for (int i = 0; i < PQntuples(busy); i++)
+	{
+		const char *name = field(busy, i, "name");
+		const char *more =
+			field(query_further(server.conn, name, WAITS, PARAMETERS(waits)), 0, "waits");
+
+		if (more != NULL)
+			waits = more;
+		else
+			note("paxosctl: warning: the waits in database \"%s\" are unknown", one_line(name));
+	}
+	return waits;
+}
+
 void
 command_activity(void)
 {
@@ -122,7 +171,8 @@ command_activity(void)
 
 	open_database_to_look();
 	execute(server.conn, "SET jit = off");
-	result = query(server.conn, options.json ? json_query : tree_query, NO_PARAMETERS);
+	result = query(server.conn, options.json ? json_query : tree_query,
+				   PARAMETERS(waits_of_further_databases()));
 	if (options.json)
 	{
 		result_add("sessions", field(result, 0, "sessions"));

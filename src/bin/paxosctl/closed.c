@@ -20,10 +20,10 @@
 
 /* NULL if the current database does not set it. */
 static const char *
-value_for_database(const char *name)
+value_for_database(PGconn *conn, const char *name)
 {
 	return query_value(
-		server.conn,
+		conn,
 		"SELECT split_part(entry, '=', 2) FROM pg_db_role_setting, unnest(setconfig) entry, pg_database d"
 		" WHERE (setdatabase, setrole, datname) = (d.oid, 0, current_database()) AND split_part(entry, '=', 1) = $1",
 		PARAMETERS(name));
@@ -46,7 +46,7 @@ close_step(const void *database)
 	execute(server.conn, "ALTER DATABASE %s SET " CLOSED_SETTING " = on", name);
 	if (library_works_for(database))
 		return;
-	if (value_for_database(READ_ONLY_SETTING) == NULL)
+	if (value_for_database(server.conn, READ_ONLY_SETTING) == NULL)
 		execute(server.conn, "ALTER DATABASE %s SET " READ_ONLY_SETTING " = " OUR_TRUE, name);
 
 	/* That has no effect on sessions that are open. */
@@ -68,15 +68,23 @@ plan_closing(const char *database)
 void
 finish_closing(void)
 {
-	if (equal(value_for_database(READ_ONLY_SETTING), OUR_TRUE))
+	if (equal(value_for_database(server.conn, READ_ONLY_SETTING), OUR_TRUE))
 		execute(server.conn, "ALTER DATABASE %s RESET " READ_ONLY_SETTING,
 				quote_name(server.database));
+}
+
+bool
+database_is_closed(PGconn *conn)
+{
+	return value_for_database(conn, CLOSED_SETTING) != NULL;
 }
 
 void
 note_if_closed(void)
 {
-	if (value_for_database(CLOSED_SETTING) == NULL)
+	const char *others;
+
+	if (!database_is_closed(server.conn))
 		return;
 	note("Until then, database \"%s\" is closed to clients.  To use it as a local database, remove "
 		 "this server from their lists of hosts, and run: %s",
@@ -84,4 +92,12 @@ note_if_closed(void)
 		 psql_command(
 			 server_setting("port"), server.database,
 			 format("ALTER DATABASE %s RESET " CLOSED_SETTING, quote_name(server.database))));
+	others = query_value(server.conn,
+						 "SELECT string_agg(format('\"%s\"', datname), ', ' ORDER BY datname) "
+						 "FROM pg_db_role_setting JOIN pg_database d ON d.oid = setdatabase "
+						 "WHERE datname <> current_database() AND setrole = 0 "
+						 "AND '" CLOSED_SETTING "=on' = ANY (setconfig)",
+						 NO_PARAMETERS);
+	if (others != NULL)
+		note("The same goes for %s.", one_line(others));
 }

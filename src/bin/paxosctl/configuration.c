@@ -174,9 +174,11 @@ const Minimum *
 minimums_for(int databases)
 {
 	static Minimum minimums[4];
+	int for_nodes = 2 * 13 * (databases + 1);
+	int usual = 50 + 25 * databases;
 
 	minimums[0] = (Minimum){MAX_DATABASES, databases};
-	minimums[1] = (Minimum){"max_connections", 50 + 25 * databases};
+	minimums[1] = (Minimum){"max_connections", usual > for_nodes ? usual : for_nodes};
 	minimums[2] = (Minimum){"max_worker_processes", 16 + 4 * databases, true};
 	return minimums;
 }

@@ -58,6 +58,12 @@ replicate_server_step(const void *argument)
 	replicate_server();
 }
 
+static void
+default_database_step(const void *argument)
+{
+	replicate_default_database();
+}
+
 /* A database without a place would not be served. */
 static void
 check_databases_fit(void)
@@ -129,6 +135,9 @@ command_init(void)
 				 p->database);
 	else if (options.replicate_database)
 		plan_add(replicate_step, NULL, "replicate existing and new tables and other objects");
+	if (options.replicate_server && !equal(p->database, "postgres"))
+		plan_add(default_database_step, NULL,
+				 "if database \"postgres\" is local, end its sessions and replicate it");
 	plan_run();
 	remove_file(INIT_FILE);
 

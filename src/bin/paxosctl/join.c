@@ -11,6 +11,7 @@
  */
 #include <stdlib.h>
 
+#include "closed.h"
 #include "cluster.h"
 #include "commands.h"
 #include "config/config.h"
@@ -30,19 +31,22 @@
 /* A change fails with 40001 if another server joins at the same time. */
 #define CHANGE_ATTEMPTS 5
 
-/* The options of CREATE DATABASE for a copy of this one.  The columns depend on the version. */
+/* The options of CREATE DATABASE for a copy of database $1.  The columns depend on the version. */
 #define DATABASE_OPTIONS_QUERY                                                                  \
 	"SELECT format('ENCODING %L LC_COLLATE %L LC_CTYPE %L LOCALE_PROVIDER ', "                  \
 	"pg_encoding_to_char(encoding), datcollate, datctype) || CASE datlocprovider "              \
 	"WHEN 'i' THEN format('icu ICU_LOCALE %L', coalesce(j->>'daticulocale', j->>'datlocale')) " \
 	"|| coalesce(' ICU_RULES ' || quote_literal(j->>'daticurules'), '') "                       \
 	"WHEN 'b' THEN format('builtin BUILTIN_LOCALE %L', j->>'datlocale') ELSE 'libc' END "       \
-	"FROM pg_database d, to_jsonb(d) j WHERE datname = current_database()"
+	"FROM pg_database d, to_jsonb(d) j WHERE datname = $1"
 
-#define USER_TABLE_QUERY                                                                  \
-	"SELECT c.oid::regclass FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace " \
-	"WHERE relkind IN ('r', 'p', 'm') AND relpersistence <> 't' "                         \
-	"AND nspname NOT IN ('pg_catalog', 'information_schema') LIMIT 1"
+/* One of the objects that keep the node from taking a database over (server/further.c), unless it is closed. */
+#define USER_OBJECT_QUERY                                                                                           \
+	"SELECT pg_describe_object(classid, objid, 0) FROM (SELECT classid, objid FROM pg_depend WHERE objid >= 16384 " \
+	"UNION SELECT tableoid, oid FROM pg_namespace WHERE oid >= 16384 AND nspname !~ '^pg_' "                        \
+	"UNION SELECT 'pg_largeobject'::regclass, oid FROM pg_largeobject_metadata "                                    \
+	"UNION SELECT tableoid, oid FROM pg_publication) o "                                                            \
+	"ORDER BY classid <> 'pg_extension'::regclass, classid <> 'pg_class'::regclass, objid LIMIT 1"
 
 static Sponsor sponsor;
 static Preparation preparation;
@@ -81,7 +85,8 @@ match_cluster(Preparation *p)
 	p->schema_is_private = field_is_true(extension, 0, "is_private");
 	p->extension_version = field(extension, 0, "extversion");
 	p->min_databases = max_databases(sponsor.conn);
-	p->database_options = query_value(sponsor.conn, DATABASE_OPTIONS_QUERY, NO_PARAMETERS);
+	p->database_options =
+		query_value(sponsor.conn, DATABASE_OPTIONS_QUERY, PARAMETERS(p->database));
 
 	if (query_value(
 			server.conn,
@@ -92,7 +97,7 @@ match_cluster(Preparation *p)
 			 p->extension_version);
 	if (equal(server.database, p->database))
 	{
-		const char *own = query_value(server.conn, DATABASE_OPTIONS_QUERY, NO_PARAMETERS);
+		const char *own = query_value(server.conn, DATABASE_OPTIONS_QUERY, PARAMETERS(p->database));
 
 		if (!equal(own, p->database_options))
 			fail(EXIT_ERROR,
@@ -177,11 +182,16 @@ check_no_table_is_in_the_way(void)
 			 "this server has tables with the same names as those of the cluster");
 }
 
-/* The node takes over an empty database of such a name, or one that it has left, and leaves any other alone. */
-static void
+/*
+ * The node takes over an empty database of such a name, or one that it has left, and leaves any other alone.  Returns true if
+ * "postgres" has to make way, because initdb has given it another encoding or locale.
+ */
+static bool
 check_no_database_is_in_the_way(void)
 {
+	const char *hint = "Drop or rename it on this server, which then gets the cluster's.";
 	PGresult *further = further_databases(sponsor.conn);
+	bool replaces_default = false;
 
 	for (int i = 0; i < PQntuples(further); i++)
 	{
@@ -189,16 +199,24 @@ check_no_database_is_in_the_way(void)
 		const char *error;
 		PGconn *conn = try_connect(
 			format("%sdbname=%s", conninfo_of(server.conn), quote_conninfo(name)), &error);
-		const char *table = conn != NULL && extension_schema(conn) == NULL
-								? query_value(conn, USER_TABLE_QUERY, NO_PARAMETERS)
-								: NULL;
+		bool is_local = conn != NULL && extension_schema(conn) == NULL;
+		const char *object = is_local ? query_value(conn, USER_OBJECT_QUERY, NO_PARAMETERS) : NULL;
+		const char *own = query_value(server.conn, DATABASE_OPTIONS_QUERY, PARAMETERS(name));
+		const char *wanted = query_value(sponsor.conn, DATABASE_OPTIONS_QUERY, PARAMETERS(name));
+		bool is_closed = is_local && database_is_closed(conn);
 
 		PQfinish(conn);
-		if (table != NULL)
-			fail(EXIT_ERROR, format("It has the table %s.", table),
-				 "Drop or rename it on this server, which then gets the cluster's.",
+		if (object != NULL && !is_closed)
+			fail(EXIT_ERROR, format("It has %s.", object), hint,
 				 "this server has its own database \"%s\", and so has the cluster", name);
+		if (!is_local || wanted == NULL || equal(own, wanted))
+			continue;
+		if (object != NULL || !equal(name, "postgres"))
+			fail(EXIT_ERROR, format("The cluster has %s.  This server has %s.", wanted, own), hint,
+				 "database \"%s\" has another encoding or locale than in the cluster", name);
+		replaces_default = true;
 	}
+	return replaces_default;
 }
 
 /* Has an earlier run got as far as adding this server? */
@@ -234,6 +252,12 @@ static void
 redeem_step(const void *argument)
 {
 	redeem_token(&sponsor);
+}
+
+static void
+drop_default_step(const void *argument)
+{
+	execute(server.conn, "DROP DATABASE postgres WITH (FORCE)");
 }
 
 static PGresult *
@@ -326,6 +350,7 @@ plan_join(const char *state)
 			  PARAMETERS(format("%d", sponsor.replaces)));
 	const char *old_name = field(replaced, 0, "name");
 	bool added;
+	bool replaces_default;
 
 	p->database = sponsor.token.database;
 	p->address = self != NULL ? self->address
@@ -346,8 +371,7 @@ plan_join(const char *state)
 		check_rights_of_namesakes(&sponsor);
 	if (!is_in_cluster(state) && !options.witness && equal(server.database, p->database))
 		check_no_table_is_in_the_way();
-	if (!is_in_cluster(state))
-		check_no_database_is_in_the_way();
+	replaces_default = !is_in_cluster(state) && check_no_database_is_in_the_way();
 	if (!added && options.name != NULL &&
 		name_is_taken(options.name, field_is_true(replaced, 0, "connected") ? 0 : sponsor.replaces))
 		fail(EXIT_ERROR, NULL, "Choose another one with --name.",
@@ -361,6 +385,10 @@ plan_join(const char *state)
 						 server.data_directory)
 				: "");
 	plan_preparation(p);
+	if (replaces_default)
+		plan_add(
+			drop_default_step, NULL,
+			"drop the empty database \"postgres\", whose encoding or locale is not the cluster's");
 	if (!added && !options.no_roles)
 		plan_role_copy(&sponsor);
 	if (!added)

@@ -248,13 +248,30 @@ start_step(const void *argument)
 		note("The last transaction that was replayed is of %s.", last);
 }
 
+/* PostgreSQL does not close the current database. */
+static void
+allow_connections(const PGresult *databases, bool allowed)
+{
+	for (int i = 0; i < PQntuples(databases); i++)
+	{
+		if (field_is_true(databases, i, "datallowconn"))
+			continue;
+		use_database("template1");
+		execute(server.conn, "ALTER DATABASE %s ALLOW_CONNECTIONS %s",
+				quote_name(field(databases, i, "datname")), json_bool(allowed));
+	}
+}
+
 static void
 detach_step(const void *argument)
 {
-	PGresult *databases = query(
-		server.conn, "SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2",
-		NO_PARAMETERS);
+	PGresult *databases =
+		query(server.conn,
+			  "SELECT datname, datallowconn FROM pg_database WHERE datconnlimit <> -2 "
+			  "AND (datallowconn OR datname NOT IN ('template0', 'template1'))",
+			  NO_PARAMETERS);
 
+	allow_connections(databases, true);
 	check_prepared(databases);
 	for (int i = 0; i < PQntuples(databases); i++)
 	{
@@ -269,6 +286,7 @@ detach_step(const void *argument)
 	}
 	if (library_is_loaded())
 		restart("");
+	allow_connections(databases, false);
 }
 
 static void

@@ -125,7 +125,7 @@ static const Option option_table[] = {
 	 .flag = &options.replicate_database},
 	{"replicate-server", NULL, "init", "the same, and replicate all new databases",
 	 .flag = &options.replicate_server},
-	{"max-databases", "NUMBER", "init", "make room for so many further databases (default: 8)",
+	{"max-databases", "NUMBER", "init", "make room for so many further databases (default: 16)",
 	 .count = &options.max_databases},
 	{"schema", "SCHEMA", "init", "the schema for the functions (default: public)",
 	 .text = &options.schema},

@@ -15,6 +15,7 @@
 #include "cluster.h"
 #include "commands.h"
 #include "configuration.h"
+#include "further.h"
 #include "open.h"
 #include "options.h"
 #include "plan.h"
@@ -68,6 +69,25 @@ check_majority_is_lost(const Cluster *cluster)
 			"the cluster has a quorum");
 }
 
+/* The survivor that has the most of the root need not have the most of another database. */
+static void
+note_further_databases(void)
+{
+	PGresult *further = further_databases(server.conn);
+
+	for (int i = 0; i < PQntuples(further); i++)
+	{
+		const char *name = field(further, i, "name");
+		long long applied = field_number(further_database(server.conn, name), 0, "applied");
+
+		if (applied > 0)
+			note("In database \"%s\", this node has applied the slots up to %lld.", one_line(name),
+				 applied);
+		else
+			note("This node has no data of database \"%s\".", one_line(name));
+	}
+}
+
 /* The function answers with an error, whose detail says what would be kept. */
 static _Noreturn void
 ask_for_consent(void)
@@ -80,6 +100,7 @@ ask_for_consent(void)
 	if (!library_is_loaded())
 		fail(EXIT_ERROR, NULL, hint,
 			 "a new cluster made from this node alone may lack committed writes");
+	note_further_databases();
 	result = try_query(server.conn, "SELECT paxos.recover_from_majority_loss()", NO_PARAMETERS);
 	fail_query(server.conn, result,
 			   starts_with(PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY), "a new cluster")

@@ -27,13 +27,45 @@ replicate_server(void)
 					   : NULL);
 }
 
+static PGresult *
+try_to_add(const char *database, bool force)
+{
+	return try_query(server.conn,
+					 format("SELECT %s.paxos_add_database($1::text, $2::boolean)",
+							extension_schema(server.conn)),
+					 PARAMETERS(database, json_bool(force)));
+}
+
+/* Programs use it unless they are told otherwise.  If it stays local, the server rejects their tables. */
+void
+replicate_default_database(void)
+{
+	PGresult *result;
+	const char *detail;
+
+	if (!query_is_true(server.conn,
+					   "SELECT bool_and(state IN ('local', 'converting')) FROM paxos.databases "
+					   "WHERE name = 'postgres'",
+					   NO_PARAMETERS))
+		return;
+	result = try_to_add("postgres", true);
+	if (succeeded(result))
+		return;
+
+	/* It has an obstacle, another member has one with contents, or there is no room. */
+	if (!has_sqlstate(result, "0A000") && !has_sqlstate(result, "42P04") &&
+		!has_sqlstate(result, "53400") && !has_sqlstate(result, "55006"))
+		fail_query(server.conn, result, NULL);
+	detail = PQresultErrorField(result, PG_DIAG_MESSAGE_DETAIL);
+	note("paxosctl: warning: database \"postgres\" stays local: %s.  %s",
+		 one_line(PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY)),
+		 detail != NULL ? one_line(detail) : "");
+}
+
 void
 replicate_database(const char *database, bool force)
 {
-	PGresult *result = try_query(server.conn,
-								 format("SELECT %s.paxos_add_database($1::text, $2::boolean)",
-										extension_schema(server.conn)),
-								 PARAMETERS(database, json_bool(force)));
+	PGresult *result = try_to_add(database, force);
 
 	if (!succeeded(result))
 		fail_query(server.conn, result,

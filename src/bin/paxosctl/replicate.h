@@ -11,6 +11,9 @@
 extern void replicate_server(void);
 extern void replicate_database(const char *database, bool force);
 
+/* Converts "postgres" and ends its sessions, unless it is replicated or missing.  Warns if it is not fit for that. */
+extern void replicate_default_database(void);
+
 /* Names the databases of this server that are not replicated, if there are any. */
 extern void note_local_databases(void);
 

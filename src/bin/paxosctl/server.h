@@ -40,7 +40,7 @@ extern const char *named_database(void);
 
 /* How many further databases the server of the connection has room for. */
 #define MAX_DATABASES "paxos.max_databases"
-#define DEFAULT_MAX_DATABASES 8
+#define DEFAULT_MAX_DATABASES 16
 #define MOST_DATABASES 64
 extern int max_databases(PGconn *conn);
 

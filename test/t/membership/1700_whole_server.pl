@@ -113,7 +113,7 @@ is(scalar(() = glob($n2->datadir . '/paxos_ext.node.*')), 1, 'their files are go
 
 # ---- a namesake on a member that was down ----
 $n3->sql('SET paxos.ddl = tables; CREATE DATABASE clash');
-$n3->sql('CREATE TABLE precious AS SELECT 1 AS v', database => 'clash');
+$n3->sql('SET paxos.ddl = tables; CREATE TABLE precious AS SELECT 1 AS v', database => 'clash');
 $n3->stop;
 $c->await_leader;
 await_databases('old', $n1, $n2);

@@ -149,7 +149,7 @@ is(sql($n2, q{INSERT INTO item (name) VALUES ('second')}, 'DROP ROLE intern'), '
 is(sql($n3, 'TABLE item ORDER BY id'), "1|seed\n2|second", '... which has the initial data once');
 is(in_wiki($n2, 'INSERT INTO page DEFAULT VALUES') . in_wiki($n3, 'TABLE page ORDER BY id'), "1\n2", '... also in the other databases of the scripts');
 is(sql($n3, 'DROP DATABASE scratch', 'CREATE DATABASE later'), '', 'it replicates the whole server');
-is(databases($n2), 'app:root later:ready postgres:local wiki:ready', '... except the database postgres');
+is(databases($n2), 'app:root later:ready postgres:ready wiki:ready', '... with the database postgres');
 is(sql($n3, 'SHOW work_mem'), '5MB', 'the server has got its arguments');
 like(as_shop($n1, qw(paxosctl config set), $_, 9000)->{err}, qr/is set on the server's command line/, "... so paxosctl config refuses $_") for qw(work_mem statement_timeout);
 like(as_shop($n1, qw(paxosctl config set max_connections 190))->{err}, qr/restart the container/, 'it can set others');
@@ -220,7 +220,7 @@ run($n2);
 await_ready(@nodes);
 is(sql($n1, 'SELECT cluster_id, voters, node_id FROM paxos.status'), "$cluster|3|4", '... and then replaces itself');
 is(sql($n1, 'SELECT name FROM item ORDER BY id'), "seed\nsecond\nlast", '... with all data');
-is(databases($n1) . in_wiki($n1, 'SELECT count(*) FROM page'), 'app:root later:ready postgres:local wiki:ready2', "... and the cluster's databases, in place of its own");
+is(databases($n1) . in_wiki($n1, 'SELECT count(*) FROM page'), 'app:root later:ready postgres:ready wiki:ready2', "... and the cluster's databases, in place of its own");
 ok(PaxosCluster::poll('the setting', sub { slurp("$n1->{dir}/data/postgresql.auto.conf") =~ /^max_connections = '190'/m }), '... and the shared settings');
 is(sql($n1, q{SELECT count(*) FROM pg_roles WHERE rolname = 'intern'}), 0, '... and without a role that was dropped after the initialization');
 is(finish_program(launch($n2, [ qw(paxosctl leave -U shop -d app -h), $n2->{dir}, '-p', $n2->{port} ]))->{code}, 0, 'a node leaves');
@@ -242,7 +242,7 @@ stop($_) for @nodes;
 run($_) for @nodes;
 await_ready(@nodes);
 is(sql($n3, 'TABLE item'), '1|seed', 'as the first peer, that node brings its data into the cluster');
-is(databases($n1), 'app:root postgres:local scratch:local wiki:local', '... but converts no other database');
+is(databases($n1), 'app:root postgres:ready scratch:local wiki:local', '... but converts no other database than postgres');
 is(in_wiki($n2, 'TABLE page'), 1, '... and a new node keeps those that are local');
 stop($_) for @nodes;
 

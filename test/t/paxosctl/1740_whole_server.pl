@@ -27,10 +27,10 @@ ctl_fails($n1, [qw(replicate old)], 1, qr/replicates only database "app".*--repl
 join_cluster($n2, invite($n1));
 
 my @whole = qw(init -d app --replicate-server --restart);
-ctl_fails($n1, \@whole, 1, qr/Run this on each member.*init --max-databases 8/, 'all members need room');
-ctl_fails($n2, [qw(init -d app --max-databases 8)], 3, qr/must be restarted/, 'the other one gets it');
+ctl_fails($n1, \@whole, 1, qr/Run this on each member.*init --max-databases 16/, 'all members need room');
+ctl_fails($n2, [qw(init -d app --max-databases 16)], 3, qr/must be restarted/, 'the other one gets it');
 ctl_ok($n2, [qw(restart --force)], '... with a restart');
-like(ctl_ok($n1, \@whole, 'init --replicate-server')->{err}, qr/Not replicated: "old", "postgres"/, '... names the other databases');
+like(ctl_ok($n1, \@whole, 'init --replicate-server')->{err}, qr/Not replicated: "old"\./, '... names the other databases');
 unlike(ctl_ok($n1, [qw(init -d app)], 'a plain init')->{err}, qr/- (?:write|add|restart|stop)/, '... keeps the settings');
 
 $n1->sql($table);
@@ -46,7 +46,7 @@ ctl_ok($n1, [qw(replicate old --force --dry-run)], 'a dry run');
 is($client->query($rows), 1, '... leaves it alone');
 ctl_ok($n1, [qw(replicate old --force)], 'replicate');
 like(ctl_ok($n1, [qw(replicate old)], 'it is repeated')->{err}, qr/Nothing needs/, '... and changes nothing');
-ctl_fails($n1, [qw(init -d app --max-databases 1)], 2, qr/already has 2 further databases/, 'no database loses its room');
+ctl_fails($n1, [qw(init -d app --max-databases 1)], 2, qr/already has 3 further databases/, 'no database loses its room');
 
 # ---- join ----
 
@@ -65,7 +65,7 @@ await_health($n1);
 my $status = ctl_ok($n1, [qw(status --json)], 'status', env => { PGDATABASE => 'wiki' })->{json};
 is("$status->{database} $status->{failures_tolerated}", 'app 1', 'PGDATABASE does not narrow a command');
 is(join(' ', map { "$_->{name}:$_->{state}" } grep { $_->{member} eq 'node3' } @{ $status->{databases} }),
-	'app:root mine:local old:ready postgres:local wiki:ready', '... which lists the databases');
+	'app:root mine:local old:ready postgres:ready wiki:ready', '... which lists the databases');
 is(ctl_ok($n1, [qw(status --json -d wiki)], 'status of one database')->{json}{database}, 'wiki', '... shows that');
 ctl_fails($n1, [ $_, qw(-d wiki) ], 2, qr/part of the whole server/, "$_ does not take one") for qw(leave drain);
 ctl_ok($n1, ['doctor'], 'doctor finds no problem');
@@ -112,7 +112,7 @@ ctl_ok($n4, ['rejoin'], 'it rejoins');
 is(in_each($n4, $rows) . voters($n4), thrice(2) . thrice('node1,node3,node4'), '... in all databases');
 
 await_health($n1);
-like(ctl_ok($n3, ['leave'], 'leave')->{err}, qr/drop the consensus tables .* in databases "app", "old", "wiki"/, '... names what it drops');
+like(ctl_ok($n3, ['leave'], 'leave')->{err}, qr/drop the consensus tables .* in databases "app", "old", "postgres", "wiki"/, '... names what it drops');
 is(voters($n1) . in_each($n3, q{SELECT to_regclass('t') IS NULL}, PGAPPNAME => 'paxosctl'), thrice('node1,node4') . thrice('t'), '... and drops that');
 is(psql($n3, 'mine', 'SELECT count(*) FROM mine'), 0, '... but no local table');
 join_cluster($n3, invite($n1), qw(--name node3));
@@ -122,6 +122,7 @@ is(in_each($n3, $rows), thrice(2), 'it joins again');
 
 $_->kill9 for $n1, $n4;
 $n3->poll_sql('SELECT count(*) FROM paxos.members WHERE connected AND NOT self', 0);
+ctl_fails($n3, ['recover'], 1, qr/In database "wiki", this node has applied the slots up to \d+/, 'recover says what each database has');
 ctl_ok($n3, [qw(recover --accept-loss)], 'recover');
 is(in_each($n3, "INSERT INTO t DEFAULT VALUES; $rows"), thrice(3), '... returns when all databases accept writes');
 

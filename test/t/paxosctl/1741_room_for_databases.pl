@@ -20,17 +20,17 @@ sub fill
 		$n1->sql("CREATE DATABASE d$i");
 		psql($n2, "d$i", "CREATE TABLE t AS SELECT $i AS i");
 	}
-	is(join(' ', map { psql($n1, "d$_", 'TABLE t') } 1 .. $to), join(' ', 1 .. $to), "$to further databases work");
+	is(join(' ', map { psql($n1, "d$_", 'TABLE t') } 1 .. $to), join(' ', 1 .. $to), "$to databases work beside \"postgres\"");
 	is($n2->try('CREATE DATABASE more')->{sqlstate}, '53400', '... and no more');
 	return ok(PaxosCluster::poll('a healthy cluster', sub { paxosctl($n1, ['doctor'])->{code} == 0 }), '... without a problem');
 }
 
-fill(1, 8);
+fill(1, 15);
 for my $n ($c->nodes)
 {
-	ctl_fails($n, [qw(init -d app --max-databases 16)], 3, qr/must be restarted/, "server $n->{number} gets room for 16");
+	ctl_fails($n, [qw(init -d app --max-databases 18)], 3, qr/must be restarted/, "server $n->{number} gets room for 18");
 	ctl_ok($n, ['restart'], '... with a restart');
 }
-fill(9, 16);
+fill(16, 17);
 
 done_testing;

@@ -11,7 +11,7 @@ my ($n1, $n2, $n3) = $c->nodes;
 sub everywhere { my ($sql, %opt) = @_; return join ' ', map { $_->sql($sql, %opt) } $c->alive; }
 sub calls { my ($database) = @_; return join ' ', map { $_->try('SELECT public.salary()', database => $database, user => 'guest')->{sqlstate} } $c->alive; }
 
-my $closes = q{REVOKE ALL ON SCHEMA public FROM PUBLIC; CREATE FUNCTION salary() RETURNS int LANGUAGE sql SECURITY DEFINER RETURN 5000};
+my $closes = q{SET paxos.ddl = tables; REVOKE ALL ON SCHEMA public FROM PUBLIC; CREATE FUNCTION salary() RETURNS int LANGUAGE sql SECURITY DEFINER RETURN 5000};
 my $reads_kv = q{SELECT has_table_privilege('app', 'paxos.kv', 'SELECT')};
 my $reads_expiry = $reads_kv =~ s/kv/kv_expiry/r;
 

@@ -6,7 +6,7 @@
  * restart, when it forms a cluster or has found one that has room.  The settings go into postgresql.auto.conf, so that
  * the server's arguments override them, and "paxosctl config" can change them.
  *
- * Only a new volume has its databases converted or dropped.  They are what the initialization has made, because clients
+ * Except for "postgres", only a new volume has its databases converted or dropped.  They are what the initialization has made, because clients
  * could not write yet (stage.c).
  */
 #include <stdlib.h>
@@ -69,13 +69,13 @@ prepare_databases_for_joining(PGconn *member)
 	make_room(max_databases(member));
 }
 
-/* The scripts have made their templates on every node, and "postgres" is for connecting to a server that is in no cluster. */
+/* The scripts have made their templates on every node. */
 static void
 convert_databases_of_scripts(void)
 {
 	PGresult *found = query(server.conn,
 							"SELECT name FROM paxos.databases JOIN pg_database ON datname = name "
-							"WHERE state IN ('local', 'converting') AND name <> 'postgres' "
+							"WHERE state IN ('local', 'converting') "
 							"AND datallowconn AND NOT datistemplate ORDER BY name",
 							NO_PARAMETERS);
 
@@ -97,6 +97,7 @@ replicate_initial_databases(void)
 	replicate_server();
 	if (read_file(CONVERT_FILE) != NULL)
 		convert_databases_of_scripts();
+	replicate_default_database();
 	remove_file(CONVERT_FILE);
 	note_local_databases();
 }
