@@ -62,7 +62,7 @@ my ($encoding, $locale, $checksums) = split /\|/, psql($n3, 'template1',
 	q{SELECT pg_encoding_to_char(encoding), datcollate, current_setting('data_checksums') FROM pg_database WHERE datname = 'template0'});
 my @checksums = $checksums eq 'on' ? '--data-checksums' : psql($n3, 'template1', 'SHOW server_version_num') >= 180000 ? '--no-data-checksums' : ();
 $n3->stop;
-spew("$data/pg_hba.conf", slurp("$data/pg_hba.conf") . "local all postgres trust\n");
+spew("$data/pg_hba.conf", slurp("$data/pg_hba.conf") . "\nlocal all postgres trust\n");
 for my $step (
 	[ qw(initdb -N -U postgres -D), "$data.new", "--encoding=$encoding", "--locale=$locale", @checksums ],
 	[ qw(env -u PGHOST pg_upgrade -N -U postgres -b), $PaxosCluster::BINDIR, '-d', $data, '-D', "$data.new", '-p', $n3->{port}, '-P', $n3->{port} ],
