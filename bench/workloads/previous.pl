@@ -11,6 +11,7 @@ my $ONLY = $ENV{ONLY} // '.';
 my $WORK = $ENV{PAXOS_WORK};
 my $ROWS = 100_000;
 my $SCALE = 8;
+my $TABLES = 25;
 
 STDOUT->autoflush(1);
 local $SIG{INT} = sub { exit 130 };
@@ -37,6 +38,35 @@ sub cluster
 	$c->await_equal;
 	$_->sql('VACUUM ANALYZE; CHECKPOINT') for $c->nodes;
 	return { cluster => $c, local => $leader };
+}
+
+# A replicated server, whose clients use a further database.
+sub server
+{
+	my ($build) = @_;
+	my $c = PaxosCluster->new(nodes => 3, fsync => 1, impatient => 1,
+		conf => "shared_buffers = 256MB\nmax_wal_size = 8GB\ncheckpoint_timeout = 1h\npaxos.max_databases = 3\n", $build ? (builds => [ ($build) x 3 ]) : ());
+	my $leader = $c->await_followers;
+	local $ENV{PGOPTIONS} = '-c paxos.statement_timeout=10min';
+	$leader->sql('SELECT paxos_replicate_server(); CREATE DATABASE shop; CREATE DATABASE pattern');
+	$leader->sql(join('', map { "CREATE TABLE t$_ (id serial PRIMARY KEY, v text UNIQUE); INSERT INTO t$_ (v) SELECT generate_series(1, 20);" } 1 .. $TABLES),
+		database => 'pattern');
+	$c->{database} = 'shop';
+	$leader->run('pgbench -i', 'pgbench', qw(-i -I dtgp -s), $SCALE / 2, $leader->conninfo);
+	$c->await_equal;
+	$_->sql('VACUUM ANALYZE; CHECKPOINT') for $c->nodes;
+	return { cluster => $c };
+}
+
+sub seconds_of_copy
+{
+	my ($system) = @_;
+	my $node = $system->{cluster}->node(1);
+	my $began = PaxosCluster::now();
+	$node->sql('CREATE DATABASE copy TEMPLATE pattern');
+	my $seconds = PaxosCluster::now() - $began;
+	$node->sql('DROP DATABASE copy');
+	return $seconds;
 }
 
 sub nodes_at
@@ -93,10 +123,24 @@ sub compare
 my @writes = (
 	[ 'paxos_cas()', script('cas', q{SELECT applied FROM paxos_cas('item', jsonb_build_object('k', :k::int), '{"state": 0}', jsonb_build_object('v', :v::int))}) ],
 	[ 'UPDATE', script('update', 'UPDATE item SET v = :v WHERE k = :k AND state = 0') ]);
-my @systems = (cluster(map { readlink } glob "$WORK/builds/*"), cluster());
+my ($previous) = map { readlink } glob "$WORK/builds/*";
+my $make = $ENV{SERVER} ? \&server : \&cluster;
+my @systems = ($make->($previous), $make->());
 
 print "| workload | clients at | clients | per second before | now | ratio | processor µs each before | now |\n",
   "| --- | --- | ---: | ---: | ---: | --- | ---: | ---: |\n";
+if ($ENV{SERVER})
+{
+	compare(\@systems, "further $_", [ '-b', $_, '--max-tries=0' ], 'three nodes', 6) for qw(tpcb-like select-only);
+	my @seconds = ([], []);
+	for my $round (1 .. $ROUNDS)
+	{
+		push @{ $seconds[$_] }, seconds_of_copy($systems[$_]) for $round % 2 ? (0, 1) : (1, 0);
+	}
+	my ($before, $now) = map { quantile(0.5, @$_) } @seconds;
+	printf "\nA copy of a template with %d tables took %.2f s before, and takes %.2f s now: %.2f\n", $TABLES, $before, $now, $now / $before;
+	exit;
+}
 for my $write (@writes)
 {
 	compare(\@systems, @$write, @$_) for [ leader => 1 ], [ follower => 1 ], [ 'three nodes' => 24 ];

@@ -1,4 +1,4 @@
-# A part of Django's own suite, run by its test runner with --parallel 2 through a list of hosts.  The runner creates its
+# A part of Django's own suite, run by its test runner with --parallel 8 through a list of hosts.  The runner creates its
 # databases, clones them for each process, and drops them.
 use strict;
 use warnings;
@@ -17,7 +17,7 @@ my $c = empty_servers(3);
 my ($n1, $n2, $n3) = $c->nodes;
 $_->conf('log_statement = none') for $c->nodes;
 $c->{database} = 'app';
-ctl_ok($n1, [ 'init', @here, qw(--dbname app --replicate-server --restart) ], 'init');
+ctl_ok($n1, [ 'init', @here, qw(--dbname app --replicate-server --max-databases 20 --restart) ], 'init');
 join_cluster($_, invite($n1)) for $n2, $n3;
 $n1->sql(q{CREATE ROLE django LOGIN CREATEDB PASSWORD 'secret'});
 
@@ -38,7 +38,7 @@ sub passes
 	my ($name, $least, @arguments) = @_;
 	local $Test::Builder::Level = $Test::Builder::Level + 1;
 	my ($good, $out) = ends(start($n1, 'env', "PYTHONPATH=$c->{dir}", 'PYTHONDONTWRITEBYTECODE=1', 'python3', "$suite/runtests.py",
-			qw(--settings cluster --parallel 2 --noinput), @arguments));
+			qw(--settings cluster --parallel 8 --noinput), @arguments));
 	my ($ran) = $out =~ /^Ran (\d+) tests/m;
 	note($out =~ /^(Ran .*)/ms);
 	return ok($good && $ran >= $least && $out =~ /^(?:Cloning|Using existing clone)/m, $name) || diag($out);
@@ -51,7 +51,7 @@ sub databases
 }
 
 passes('the tests pass', 400, qw(--keepdb basic bulk_create delete many_to_one get_or_create many_to_many multiple_database select_for_update transactions));
-is(databases($_), join(' ', map { ("test_$_", "test_${_}_1", "test_${_}_2") } qw(django other)), "node $_->{number} has their databases") for $c->nodes;
+is(databases($_), join(' ', map { my $name = "test_$_"; ($name, map { "${name}_$_" } 1 .. 8) } qw(django other)), "node $_->{number} has their databases") for $c->nodes;
 is(psql($n1, 'test_django_2', q{SELECT relam = (SELECT oid FROM pg_am WHERE amname = 'paxos') FROM pg_class WHERE relname = 'basic_article'}),
 	't', '... with replicated tables');
 

@@ -85,6 +85,7 @@ my %known = (
 	admit => { good => [ 1, 'NULL', "'new'", 'true' ], fails => '22004|55000' },
 	await_database => { good => [ 1, 1, 0 ], fails => '00000|55000' },
 	first_configuration => { good => [ 1, 1, 0 ], fails => '00000|55000' },
+	check_rename => { good => [1], any => [qw(number)], fails => '00000' },
 	check_drop => { good => [ 1, 'NULL' ], any => [qw(number forcer)], fails => '00000' },
 	database_room => { good => [ "'none'", 'false', 3 ], any => [qw(name converts members)], fails => '00000|22004' },
 	check_roles => { good => [ @head, "'{node}'" ], any => [qw(roles)] },
