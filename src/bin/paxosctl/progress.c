@@ -21,10 +21,13 @@
 /* So many log entries are left to the final barrier, which has a timeout. */
 #define SMALL_LAG 1000
 
-#define PROGRESS_QUERY                                                                        \
-	"SELECT s.state, s.why, s.voter, s.applied, s.lag_slots, s.leader, p.state AS snapshot, " \
-	"p.tables, p.tables_done, p.bytes, p.bytes_expected, pg_size_pretty(p.bytes) AS size, "   \
-	"coalesce(s.stuck_why, CASE WHEN p.state <> 'loaded' THEN p.last_error END) AS error "    \
+/* A database can wait for the snapshots of the others: for its turn, or before a role is dropped. */
+#define PROGRESS_QUERY                                                                                            \
+	"SELECT s.state, s.why, s.voter, s.applied, s.lag_slots, s.leader, p.state AS snapshot, "                     \
+	"p.tables, p.tables_done, p.bytes, p.bytes_expected, pg_size_pretty(p.bytes) AS size, "                       \
+	"coalesce(s.stuck_why, CASE WHEN p.state <> 'loaded' THEN p.last_error END) AS error, "                       \
+	"EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = 'paxos learner' AND "                              \
+	"query = 'loading a snapshot' AND state = 'active' AND state_change < now() - interval '1s') AS any_loading " \
 	"FROM paxos.status s, paxos.snapshot_progress p"
 
 static const char *
@@ -148,7 +151,8 @@ wait_for_database(const char *database, bool voter, bool is_rejoining)
 			draw_bar(row, done);
 		else if (!done && last_error == NULL && phase(row) != last_phase)
 			note("%s%s", last_phase = phase(row), where);
-		if (position > furthest || (was_loading && equal(field(row, 0, "snapshot"), "loaded")))
+		if (position > furthest || (!is_loading(row) && field_is_true(row, 0, "any_loading")) ||
+			(was_loading && equal(field(row, 0, "snapshot"), "loaded")))
 		{
 			deadline = seconds_now() + (double) options.timeout;
 			furthest = position;
