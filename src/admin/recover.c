@@ -42,6 +42,7 @@
 #include "admin/form.h"
 #include "admin/form_node.h"
 #include "admin/member_change.h"
+#include "base/clusters.h"
 #include "base/error.h"
 #include "base/hold_off.h"
 #include "base/settings.h"
@@ -50,6 +51,7 @@
 #include "base/trial.h"
 #include "replicated/closed.h"
 #include "server/whole.h"
+#include "snapshot/load.h"
 #include "tables/recorded.h"
 #include "tables/table.h"
 
@@ -198,6 +200,16 @@ paxos_recover_from_majority_loss(PG_FUNCTION_ARGS)
 	paxos_acceptor_lock_acquire();
 	PushActiveSnapshot(GetLatestSnapshot());
 	memset(&row, 0, sizeof(row));
+
+	/* It would become an empty database that accepts writes.  The server's other databases are still worth recovering. */
+	if (PaxosIsFurther(paxos_cluster) && paxos_snapshot_needed())
+	{
+		PopActiveSnapshot();
+		ereport(WARNING, (errmsg("database \"%s\" is not recovered", paxos_database),
+						  errdetail("This node has not received its tables yet."),
+						  errhint("Drop it, and restore it from a backup.")));
+		return paxos_result_row(fcinfo, (Datum[]){0, 0, 0}, (bool[]){true, true, true});
+	}
 	if (!paxos_node_row_read(&row) || !row.begun)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 						errmsg("this node is not in a cluster")));

@@ -84,4 +84,21 @@ is($n3->sql('SELECT count(*) FROM paxos.further_database'), 0, 'the root forgets
 $n2->sql('CREATE DATABASE d');
 is($n2->sql(q{SELECT string_agg(node_id::text, ' ' ORDER BY node_id) FROM paxos.members WHERE voter}, @d), '1 4', 'a founder needs no vote');
 
+# ---- the only survivor has no tables ----
+$n1->sql(q{DROP DATABASE d; SELECT paxos_promote_member('node2')});
+my $brake = $n3->session;
+$brake->query('BEGIN; LOCK paxos.further_database IN SHARE MODE');
+my $statement = $n1->start_sql('CREATE DATABASE d');
+await_lock('steward');
+my $learner = worker_of($n3, 'learner', 'd');
+PaxosCluster::stand_still($learner);
+$brake->end;
+await_row($n3, q{voter AND state = 'ready'});
+PaxosCluster::poll('its place is ready', sub { $n3->try('SELECT', @d)->{err} =~ /is closed/ });
+$_->kill9 for $n1, $n2;
+$n1->finish_sql($statement);
+kill 'CONT', $learner;
+like($n3->try('SELECT paxos_recover_from_majority_loss(true)')->{err}, qr/database "d" is not recovered/, 'a recovery makes no empty database');
+is($n3->try('DROP DATABASE d')->{err}, '', '... and it can be dropped');
+
 done_testing();
