@@ -17,9 +17,9 @@
 #include "activity/request.h"
 #include "admin/member_change.h"
 #include "base/error.h"
-#include "base/node_ids.h"
 #include "base/require.h"
 #include "base/shmem.h"
+#include "net/node_ids.h"
 
 PG_FUNCTION_INFO_V1(paxos_activity_reports);
 PG_FUNCTION_INFO_V1(paxos_cancel_backend);

@@ -23,12 +23,12 @@
 
 #include "acceptor/configuration.h"
 #include "admin/ask_members.h"
-#include "base/node_ids.h"
 #include "base/own_objects.h"
 #include "base/require.h"
 #include "base/shmem.h"
 #include "base/sql_function.h"
 #include "net/connection.h"
+#include "net/node_ids.h"
 
 PG_FUNCTION_INFO_V1(paxos_member_reports);
 

@@ -16,11 +16,11 @@
 #include "utils/wait_event.h"
 
 #include "base/error.h"
-#include "base/node_ids.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/sleep.h"
+#include "net/node_ids.h"
 #include "session/running_command.h"
 #include "session/wait.h"
 

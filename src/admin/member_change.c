@@ -31,12 +31,12 @@
 #include "admin/form.h"
 #include "admin/member_change.h"
 #include "base/error.h"
-#include "base/node_ids.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/sleep.h"
 #include "net/connection.h"
+#include "net/node_ids.h"
 #include "session/wait.h"
 #include "session/wait_state.h"
 

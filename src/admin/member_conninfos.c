@@ -10,7 +10,7 @@
 #include "utils/builtins.h"
 
 #include "acceptor/configuration.h"
-#include "base/node_ids.h"
+#include "net/node_ids.h"
 
 PG_FUNCTION_INFO_V1(paxos_member_conninfos);
 

@@ -337,7 +337,7 @@ typedef struct PaxosShared
 	/* Written under the integrity lock, and read by the proposer without it: how many members have greeted for the first time. */
 	uint32 first_greetings;
 
-	/* Only the steward writes them, each in one store (base/node_ids.c). */
+	/* Only the steward writes them, each in one store (net/node_ids.c). */
 	uint32 shown_ids[PX_MAX_MEMBERS];
 
 	/* One writer each, and no lock: a stale value moves the limit by some writes (acceptor/truncate.c). */

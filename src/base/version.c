@@ -44,7 +44,6 @@
 #include "miscadmin.h"
 
 #include "base/error.h"
-#include "base/node_ids.h"
 #include "base/require.h"
 #include "base/shmem.h"
 #include "base/sleep.h"
@@ -219,7 +218,7 @@ paxos_version_require_oldest(void)
 				 errmsg("cannot run DDL on a node with PostgreSQL %d while a member runs "
 						"PostgreSQL %d",
 						own, oldest),
-				 errdetail("Member %d might not be able to execute it.", paxos_shown_id(node)),
+				 errdetail("Member %u might not be able to execute it.", node),
 				 errhint("Issue the statement on a member that runs PostgreSQL %d, or upgrade all "
 						 "members first.",
 						 oldest)));

@@ -25,7 +25,6 @@
 #include "utils/timestamp.h"
 
 #include "base/digest.h"
-#include "base/node_ids.h"
 #include "base/secret_hash.h"
 #include "base/shmem.h"
 #include "core/px_deadlock.h"
@@ -34,6 +33,7 @@
 #include "deadlocks/session.h"
 #include "deadlocks/wait_exchange.h"
 #include "deadlocks/wait_graph.h"
+#include "net/node_ids.h"
 #include "tables/readable.h"
 #include "tables/table.h"
 

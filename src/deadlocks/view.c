@@ -17,11 +17,11 @@
 #include "utils/builtins.h"
 #include "utils/timestamp.h"
 
-#include "base/node_ids.h"
 #include "base/require.h"
 #include "base/shmem.h"
 #include "deadlocks/wait_exchange.h"
 #include "deadlocks/wait_graph.h"
+#include "net/node_ids.h"
 #include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_lock_waits);

@@ -20,9 +20,9 @@
 
 #include "base/compat.h"
 #include "base/error.h"
-#include "base/node_ids.h"
 #include "base/settings.h"
 #include "base/shmem.h"
+#include "net/node_ids.h"
 #include "parallel_apply/origin.h"
 #include "session/doomed.h"
 #include "session/fitness.h"

@@ -10,9 +10,9 @@
 #include "utils/builtins.h"
 #include "utils/timestamp.h"
 
-#include "base/node_ids.h"
 #include "base/require.h"
 #include "base/shmem.h"
+#include "net/node_ids.h"
 #include "parallel_apply/state.h"
 
 PG_FUNCTION_INFO_V1(paxos_parallel_apply_status);

@@ -27,7 +27,7 @@ extern PaxosStanding paxos_standing_in(int cluster);
 /* What the proposer of that cluster knows of a member; all zero if nothing. */
 extern PaxosPeerStatus paxos_peer_in(int cluster, px_node node);
 
-/* In the root, for a database with ids of its own: finds out which member of the root each of its members is (base/node_ids.h). */
+/* In the root, for a database with ids of its own: finds out which member of the root each of its members is (net/node_ids.h). */
 extern void paxos_match_ids(int cluster, const char *database);
 
 /* For how many further databases this server has shared memory, workers and connections, in a cluster of that size. */

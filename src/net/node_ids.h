@@ -1,9 +1,9 @@
 /*
  * node_ids.h
- *	  The ids by which users know the nodes (base/node_ids.c).
+ *	  The ids by which users know the nodes (net/node_ids.c).
  */
-#ifndef PAXOS_BASE_NODE_IDS_H
-#define PAXOS_BASE_NODE_IDS_H
+#ifndef PAXOS_NET_NODE_IDS_H
+#define PAXOS_NET_NODE_IDS_H
 
 #include "core/px_base.h"
 
@@ -14,4 +14,4 @@ extern px_node paxos_node_shown_as(int id);
 /* For the steward: members[i] of that cluster is in_root[i]. */
 extern void paxos_shown_ids_set(int cluster, const px_node *members, const px_node *in_root, int n);
 
-#endif /* PAXOS_BASE_NODE_IDS_H */
+#endif /* PAXOS_NET_NODE_IDS_H */

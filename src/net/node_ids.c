@@ -10,8 +10,8 @@
 #include "postgres.h"
 
 #include "base/clusters.h"
-#include "base/node_ids.h"
 #include "base/shmem.h"
+#include "net/node_ids.h"
 
 #define PAIR(member, in_root) ((uint32) (member) << 16 | (in_root))
 #define MEMBER_OF(pair) ((px_node) ((pair) >> 16))
