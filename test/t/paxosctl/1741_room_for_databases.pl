@@ -11,6 +11,7 @@ $c->{database} = 'app';
 ctl_ok($n1, [ 'init', @here, qw(-d app --replicate-server --restart) ], 'init');
 join_cluster($n2, invite($n1));
 join_cluster($n3, invite($n1), '--witness');
+is(psql($n3, 'postgres', 'SHOW paxos.closed'), 'on', 'a witness admits a superuser to "postgres"');
 
 sub fill
 {

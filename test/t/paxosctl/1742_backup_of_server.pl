@@ -19,12 +19,18 @@ sub back_up
 	my ($name) = @_;
 	return $n1->copy($name, sub { $n1->run('base backup', 'pg_basebackup', '-d', $n1->conninfo, '-D', $_[0]->datadir, qw(-c fast --no-sync)) });
 }
-my ($opened, $restored) = map { back_up($_) } qw(opened restored);
+my $allow = 'SET paxos.ddl = tables; ALTER DATABASE app ALLOW_CONNECTIONS';
+psql($n1, 'template1', "$allow false");
+my $opened = back_up('opened');
+psql($n1, 'template1', "$allow true");
+my $restored = back_up('restored');
 my $write = 'INSERT INTO t DEFAULT VALUES; SELECT count(*) FROM t';
 
 $opened->{running} = 1;
 ctl_ok($opened, [ 'open', $opened->datadir ], 'open');
-is(psql($opened, $_, "$write; SELECT count(*) FROM pg_extension WHERE extname = 'paxos_ext'", PGHOST => $opened->datadir, PGPORT => 5432),
+my @socket = (PGHOST => $opened->datadir, PGPORT => 5432);
+is(psql($opened, 'template1', "SELECT datallowconn FROM pg_database WHERE datname = 'app'; $allow true", @socket), 'f', '... keeps ALLOW_CONNECTIONS');
+is(psql($opened, $_, "$write; SELECT count(*) FROM pg_extension WHERE extname = 'paxos_ext'", @socket),
 	"2\n0", "... makes $_ an ordinary database") for qw(app wiki);
 
 # As on Debian, the backup lacks the configuration.
