@@ -61,6 +61,7 @@
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
+#include "base/catalog_scan.h"
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/own_objects.h"
@@ -836,6 +837,19 @@ paxos_create_from(Oid source, const IntoClause *into, Oid nsp)
 		paxos_ddl_run_text(psprintf("REVOKE INSERT ON %s FROM CURRENT_USER", name));
 }
 
+/* A transaction that has used temporary objects cannot be prepared.  If the session has no others, the query has used none. */
+static void
+drop_aside(Oid relid, bool had_used_any)
+{
+	Oid nsp = get_rel_namespace(relid);
+
+	performDeletion(&(ObjectAddress){RelationRelationId, relid, 0}, DROP_RESTRICT,
+					PERFORM_DELETION_INTERNAL);
+	CommandCounterIncrement();
+	if (!had_used_any && paxos_scan_dependencies_on(NamespaceRelationId, nsp, NULL) == NIL)
+		MyXactFlags &= ~XACT_FLAGS_ACCESSEDTEMPNAMESPACE;
+}
+
 /*
  * In a transaction nothing has to be sent before the commit: the query runs once, into a temporary
  * table, and its rows are the transaction's like any others.
@@ -845,14 +859,15 @@ create_as_part(PaxosUtility *u, const IntoClause *into, Oid nsp)
 {
 	PaxosUtility local_u = *u;
 	CreateTableAsStmt *copy = (CreateTableAsStmt *) paxos_utility_copy(&local_u);
-	ObjectAddress rows = {RelationRelationId, InvalidOid, 0};
+	bool had_used_any = (MyXactFlags & XACT_FLAGS_ACCESSEDTEMPNAMESPACE) != 0;
+	Oid rows;
 
 	paxos_create_aside(copy);
 	paxos_utility_next(&local_u);
 	CommandCounterIncrement();
-	rows.objectId = paxos_created_relation(copy->into->rel);
-	paxos_create_from(rows.objectId, into, nsp);
-	performDeletion(&rows, DROP_RESTRICT, PERFORM_DELETION_INTERNAL);
+	rows = paxos_created_relation(copy->into->rel);
+	paxos_create_from(rows, into, nsp);
+	drop_aside(rows, had_used_any);
 }
 
 /* The query has filled an ordinary table, which gives its name and its rows to the new one. */

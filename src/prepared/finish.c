@@ -20,6 +20,7 @@
 #include "prepared/finish.h"
 #include "prepared/list.h"
 #include "prepared/table.h"
+#include "replicated/pins.h"
 #include "session/wait.h"
 
 static void
@@ -43,16 +44,45 @@ paxos_prepared_send(const PaxosCommand *command)
 }
 
 static bool
-may_finish(const PaxosPrepared *entry)
+may_finish(Oid owner)
 {
-	return superuser() || paxos_prepared_owner(&entry->as) == GetUserId();
+	return superuser() || owner == GetUserId();
 }
 
-/* Returns false if the entry has been finished meanwhile. */
-static bool
-finish(const PaxosPrepared *entry, bool commits)
+static void
+require_right_to_finish(Oid owner)
+{
+	if (!may_finish(owner))
+		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+						errmsg("permission denied to finish prepared transaction"),
+						errhint("Must be superuser or the user that prepared the transaction.")));
+}
+
+static void
+refuse_if_elsewhere(const char *gid)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_prepared_elsewhere())
+	{
+		const PaxosPreparedXact *xact = lfirst(lc);
+
+		if (strcmp(xact->gid, gid) != 0)
+			continue;
+		require_right_to_finish(xact->owner);
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("prepared transaction belongs to another database"),
+			 errhint("Connect to the database where the transaction was prepared to finish it.")));
+	}
+}
+
+bool
+paxos_prepared_finish_entry(const PaxosPrepared *entry, bool commits, uint64 after)
 {
 	PaxosCommand command = {.kind = PAXOS_COMMAND_FINISH,
+							.after = after,
 							.u.finish = {entry->as.gid, entry->slot, commits, entry->has_ddl}};
 	PaxosCommandResult result = paxos_prepared_send(&command);
 
@@ -72,12 +102,12 @@ paxos_prepared_finish(const char *gid, bool commits, bool top_level)
 	px_slot tried = 0;
 
 	PreventInTransactionBlock(top_level, commits ? "COMMIT PREPARED" : "ROLLBACK PREPARED");
-	if (paxos_is_prepared_locally(gid) || !paxos_prepared_possible())
+	if (paxos_gid_is_hidden(gid) || paxos_is_prepared_locally(gid) || !paxos_prepared_possible())
 		return false;
 	entry = paxos_prepared_find(gid);
-	if (entry != NULL && may_finish(entry))
+	if (entry != NULL && may_finish(paxos_prepared_owner(&entry->as)))
 	{
-		if (finish(entry, commits))
+		if (paxos_prepared_finish_entry(entry, commits, 0))
 			return true;
 		tried = entry->slot;
 	}
@@ -86,14 +116,14 @@ paxos_prepared_finish(const char *gid, bool commits, bool top_level)
 	paxos_prepared_catch_up();
 	entry = paxos_prepared_find(gid);
 	if (entry == NULL)
+	{
+		refuse_if_elsewhere(gid);
 		return false;
+	}
 	if (entry->slot == tried)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 						errmsg("prepared transaction \"%s\" could not be applied", gid),
 						errhint("The server log has the error.")));
-	if (!may_finish(entry))
-		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-						errmsg("permission denied to finish prepared transaction"),
-						errhint("Must be superuser or the user that prepared the transaction.")));
-	return finish(entry, commits);
+	require_right_to_finish(paxos_prepared_owner(&entry->as));
+	return paxos_prepared_finish_entry(entry, commits, 0);
 }

@@ -7,11 +7,16 @@
  * A transaction manager forgets a branch that it does not find.  So the list takes a read index whatever
  * paxos.read_consistency says, and relies on no clock.  A node that cannot get one raises an error.
  *
+ * The other databases of a replicated server are asked by errands.  They must not make the list fail, so one that has no read
+ * index within an election timeout shows what this node has applied.  One that cannot be asked shows its pins, without owners.
+ *
  * No state.
  */
 #include "postgres.h"
 
+#include "access/twophase.h"
 #include "access/xlog.h"
+#include "commands/dbcommands.h"
 #include "executor/executor.h"
 #include "funcapi.h"
 #include "miscadmin.h"
@@ -21,14 +26,19 @@
 
 #include "base/builtin_call.h"
 #include "base/compat.h"
+#include "base/errand.h"
+#include "base/error.h"
 #include "base/places.h"
 #include "base/require.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/stand_aside.h"
+#include "base/subtransaction.h"
 #include "prepared/list.h"
 #include "prepared/table.h"
 #include "replicated/pins.h"
+#include "replicated/server.h"
+#include "roles/fence.h"
 #include "session/wait.h"
 #include "tables/table.h"
 
@@ -100,48 +110,166 @@ paxos_prepared_catch_up(void)
 	(void) paxos_wait_read_index();
 }
 
-/* They have no transaction ID until they commit, and then another on each node. */
-static void
-add_replicated(ReturnSetInfo *set)
+static List *
+add_xact(List *xacts, const char *gid, TimestampTz time, Oid owner, Oid database)
 {
+	PaxosPreparedXact *xact;
+
+	if (paxos_gid_is_hidden(gid))
+		return xacts;
+	xact = palloc_object(PaxosPreparedXact);
+	*xact = (PaxosPreparedXact){.time = time, .owner = owner, .database = database};
+	strlcpy(xact->gid, gid, sizeof(xact->gid));
+	return lappend(xacts, xact);
+}
+
+static List *
+prepared_here(void)
+{
+	List *xacts = NIL;
 	ListCell *lc;
 
 	foreach (lc, paxos_prepared_all())
 	{
-		const PaxosPrepared *entry = lfirst(lc);
-		Datum values[COLUMNS] = {0};
-		bool nulls[COLUMNS] = {[COLUMN_TRANSACTION] = true};
+		const PaxosPreparation *as = &((const PaxosPrepared *) lfirst(lc))->as;
 
-		values[COLUMN_GID] = CStringGetTextDatum(entry->as.gid);
-		values[COLUMN_PREPARED] = TimestampTzGetDatum(entry->as.time);
-		values[COLUMN_OWNER] = ObjectIdGetDatum(paxos_prepared_owner(&entry->as));
-		values[COLUMN_DATABASE] = ObjectIdGetDatum(MyDatabaseId);
-		tuplestore_putvalues(set->setResult, set->setDesc, values, nulls);
+		xacts = add_xact(xacts, as->gid, as->time, paxos_prepared_owner(as), MyDatabaseId);
+	}
+	return xacts;
+}
+
+/* ---- other databases ---- */
+
+/* InvalidOid if the cluster has no database, or this one. */
+static Oid
+other_database_of(int cluster)
+{
+	PaxosDatabasePlace place = {0};
+
+	if (cluster == PAXOS_ROOT && paxos_server_is_whole())
+		place.database = get_database_oid(paxos_cluster_database(PAXOS_ROOT), true);
+	else if (!paxos_place_get(cluster, &place))
+		return InvalidOid;
+	return place.database != MyDatabaseId ? place.database : InvalidOid;
+}
+
+bool
+paxos_is_prepared_elsewhere(const char *gid)
+{
+	for (int cluster = 0; cluster < PaxosAllClusters(); cluster++)
+	{
+		ListCell *lc;
+
+		foreach (lc, OidIsValid(other_database_of(cluster)) ? paxos_pins_in(cluster) : NIL)
+		{
+			if (strcmp(((const PaxosPinned *) lfirst(lc))->gid, gid) == 0)
+				return true;
+		}
+	}
+	return false;
+}
+
+/* An errand.  Returns the structs in hex. */
+static char *
+list_there(const void *argument)
+{
+	StringInfoData hex;
+	ListCell *lc;
+
+	(void) paxos_caught_up_in_time(paxos_now_us() + ((px_usec) paxos_election_timeout_ms * 1000));
+	initStringInfo(&hex);
+	foreach (lc, prepared_here())
+	{
+		char digits[2 * sizeof(PaxosPreparedXact)];
+
+		(void) hex_encode(lfirst(lc), sizeof(PaxosPreparedXact), digits);
+		appendBinaryStringInfo(&hex, digits, sizeof(digits));
+	}
+	return hex.data;
+}
+
+typedef struct Asking
+{
+	int cluster;
+	List *xacts;
+} Asking;
+
+static void
+ask(void *arg)
+{
+	Asking *asking = arg;
+	const Size size = 2 * sizeof(PaxosPreparedXact);
+
+	for (const char *hex = paxos_errand_in(asking->cluster, list_there, NULL, 0); *hex != '\0';
+		 hex += size)
+	{
+		asking->xacts = lappend(asking->xacts, palloc_object(PaxosPreparedXact));
+		(void) hex_decode(hex, size, llast(asking->xacts));
 	}
 }
 
-/* As far as this node has applied their logs, and without owners.  DROP DATABASE looks for them (paxos.check_drop()). */
-static void
-add_of_further_databases(ReturnSetInfo *set)
+/* Returns false if the database is coming or going, or no worker is free. */
+static bool
+has_answered(Asking *asking)
 {
-	for (int cluster = paxos_n_clusters; cluster < PaxosAllClusters(); cluster++)
+	ErrorData *error;
+
+	if (paxos_witness || RecoveryInProgress() || IsInParallelMode() ||
+		!paxos_has_data_of(asking->cluster))
+		return false;
+	error = paxos_catch_error(ask, asking);
+	if (error != NULL && error->sqlerrcode == ERRCODE_QUERY_CANCELED)
+		ReThrowError(error);
+	return error == NULL;
+}
+
+List *
+paxos_prepared_elsewhere(void)
+{
+	List *xacts = NIL;
+
+	for (int cluster = 0; cluster < PaxosAllClusters(); cluster++)
 	{
-		PaxosDatabasePlace place;
+		Oid database = other_database_of(cluster);
+		List *pinned = OidIsValid(database) ? paxos_pins_in(cluster) : NIL;
+		Asking asking = {cluster};
 		ListCell *lc;
 
-		if (!paxos_place_get(cluster, &place) || place.database == MyDatabaseId)
+		if (OidIsValid(database) && (max_prepared_xacts > 0 || pinned != NIL) &&
+			has_answered(&asking))
+		{
+			xacts = list_concat(xacts, asking.xacts);
 			continue;
-		foreach (lc, paxos_pins_in(cluster))
+		}
+		foreach (lc, pinned)
 		{
 			const PaxosPinned *one = lfirst(lc);
-			Datum values[COLUMNS] = {0};
-			bool nulls[COLUMNS] = {[COLUMN_TRANSACTION] = true, [COLUMN_OWNER] = true};
 
-			values[COLUMN_GID] = CStringGetTextDatum(one->gid);
-			values[COLUMN_PREPARED] = TimestampTzGetDatum(one->since);
-			values[COLUMN_DATABASE] = ObjectIdGetDatum(place.database);
-			tuplestore_putvalues(set->setResult, set->setDesc, values, nulls);
+			xacts = add_xact(xacts, one->gid, one->since, InvalidOid, database);
 		}
+	}
+	return xacts;
+}
+
+/* ---- the view ---- */
+
+/* They have no transaction ID until they commit, and then another on each node. */
+static void
+add_rows(ReturnSetInfo *set, const List *xacts)
+{
+	ListCell *lc;
+
+	foreach (lc, xacts)
+	{
+		const PaxosPreparedXact *xact = lfirst(lc);
+		Datum values[COLUMNS] = {0};
+		bool nulls[COLUMNS] = {[COLUMN_TRANSACTION] = true};
+
+		values[COLUMN_GID] = CStringGetTextDatum(xact->gid);
+		values[COLUMN_PREPARED] = TimestampTzGetDatum(xact->time);
+		values[COLUMN_OWNER] = ObjectIdGetDatum(xact->owner);
+		values[COLUMN_DATABASE] = ObjectIdGetDatum(xact->database);
+		tuplestore_putvalues(set->setResult, set->setDesc, values, nulls);
 	}
 }
 
@@ -167,8 +295,8 @@ paxos_prepared_xact(PG_FUNCTION_ARGS)
 												.t_data = row,
 											});
 	}
-	add_replicated(set);
-	add_of_further_databases(set);
+	add_rows(set, prepared_here());
+	add_rows(set, paxos_prepared_elsewhere());
 	return (Datum) 0;
 }
 

@@ -30,14 +30,17 @@
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
+#include "base/clusters.h"
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/settings.h"
 #include "base/stand_aside.h"
 #include "base/utility.h"
+#include "hooks/dependents.h"
 #include "hooks/transaction.h"
 #include "large_objects/capture.h"
 #include "leases/advisory.h"
+#include "notify/capture.h"
 #include "prepared/finish.h"
 #include "prepared/list.h"
 #include "prepared/prepare.h"
@@ -45,8 +48,11 @@
 #include "replicated/database.h"
 #include "replicated/one_node.h"
 #include "replicated/pins.h"
+#include "sequences/calls.h"
 #include "tables/table.h"
+#include "writeset/beside.h"
 #include "writeset/capture.h"
+#include "writeset/commit.h"
 #include "writeset/propose.h"
 
 /* What the locks of the transaction show. */
@@ -173,11 +179,17 @@ report_duplicate(const char *gid)
 					errmsg("transaction identifier \"%s\" is already in use", gid)));
 }
 
+static bool
+has_local_changes(const Locks *locks)
+{
+	return OidIsValid(locks->local_table) || paxos_capture_local() ||
+		   paxos_has_changed_one_node() || has_changed_local_large_objects();
+}
+
 static void
 check_nothing_local(const Locks *locks)
 {
-	if (OidIsValid(locks->local_table) || paxos_capture_local() || paxos_has_changed_one_node() ||
-		has_changed_local_large_objects())
+	if (has_local_changes(locks))
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot PREPARE a transaction that has used consensus tables and changed "
@@ -251,6 +263,47 @@ prepare(char *gid, Locks locks)
 		paxos_result_raise(&result);
 }
 
+static void
+refuse_beside_roles(const char *what)
+{
+	ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("cannot change roles in a transaction that has %s", what),
+					errdetail("Roles are replicated through database \"%s\".",
+							  paxos_cluster_database(PAXOS_ROOT)),
+					errhint("Change the roles in a transaction of their own.")));
+}
+
+static void
+explain_hidden(void *arg)
+{
+	errcontext("preparing the commit of a transaction that has changed roles");
+}
+
+/* Advisory locks outlast the undoing, and the set carries the notifications. */
+void
+paxos_prepare_hidden(char *gid)
+{
+	ErrorContextCallback context = {.previous = error_context_stack, .callback = explain_hidden};
+	Locks locks = own_locks();
+	PaxosPreparation as;
+
+	if (paxos_commit_begun())
+		elog(ERROR, "a write set was certified before the roles of its transaction");
+	paxos_dependents_before_commit();
+	paxos_refuse_unreplaced_calls();
+	paxos_beside_commit();
+	if ((MyXactFlags & XACT_FLAGS_ACCESSEDTEMPNAMESPACE) != 0)
+		refuse_beside_roles("used temporary objects");
+	if (has_local_changes(&locks) || (locks.internal && paxos_capture_current() == NULL))
+		refuse_beside_roles("changed local objects, or other databases");
+	error_context_stack = &context;
+	if (!paxos_notified_by_log())
+		AtPrepare_Notify();
+	as = describe(gid, &locks);
+	(void) paxos_writeset_prepare(&as);
+	error_context_stack = context.previous;
+}
+
 /* SET outlasts PREPARE TRANSACTION.  The rollback expects the levels that there have been. */
 static void
 keep_settings(void)
@@ -278,6 +331,11 @@ try_to_prepare(char *gid)
 {
 	Locks locks = own_locks();
 
+	if (paxos_gid_is_hidden(gid))
+		ereport(ERROR, (errcode(ERRCODE_RESERVED_NAME),
+						errmsg("transaction identifier \"%s\" is reserved", gid)));
+	if (paxos_is_prepared_elsewhere(gid))
+		report_duplicate(gid);
 	if (is_for_cluster(&locks))
 	{
 		prepare(gid, locks);

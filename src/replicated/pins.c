@@ -380,6 +380,8 @@ paxos_pins_in(int cluster)
 	const px_pins *its_pins = (const px_pins *) ((const char *) its + MAXALIGN(sizeof(Shared)));
 	List *all = NIL;
 
+	if (pg_atomic_read_u32(unconstify(pg_atomic_uint32 *, &its->n_sets)) == 0)
+		return NIL;
 	LWLockAcquire(paxos_lock_of(cluster, PAXOS_LWLOCK_PINS), LW_SHARED);
 	for (int place = 0; place < PX_PINS_SETS; place++)
 	{

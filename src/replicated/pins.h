@@ -25,6 +25,15 @@ typedef struct PaxosPinned
 	char gid[GIDSIZE];
 } PaxosPinned;
 
+/* An identifier that begins so belongs to a transaction that is committing (roles/mixed.c).  Users do not see it. */
+#define PAXOS_HIDDEN_GID "paxos_ext: commit "
+
+static inline bool
+paxos_gid_is_hidden(const char *gid)
+{
+	return strncmp(gid, PAXOS_HIDDEN_GID, strlen(PAXOS_HIDDEN_GID)) == 0;
+}
+
 typedef struct PaxosPinsOfSet
 {
 	PaxosPinned is;

@@ -129,6 +129,8 @@ is_well_formed(const PaxosRoleChange *c)
 			return is_role(c->role) && is_role(c->name);
 		case PAXOS_ROLE_DROP:
 			return is_role(c->role);
+		case PAXOS_ROLE_DECISION:
+			return c->role != NULL && c->name != NULL && c->value != NULL;
 		case PAXOS_ROLE_ATTRIBUTE:
 			return is_role(c->role) && c->name != NULL;
 		case PAXOS_ROLE_GRANT:

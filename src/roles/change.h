@@ -14,7 +14,8 @@
  *	DEFINE				the role	its ID			"t" if a superuser replicates a local role, else "f"
  *	MEMBER				the role	a member that it has on the origin	(follows DEFINE and the attributes)
  *	RENAME				the role	its new name
- *	DROP				the role
+ *	DROP				the role	its ID, in the rest of a mixed transaction
+ *	DECISION			a verdict	the transaction	its rest	(roles/decision.c)
  *	ATTRIBUTE			the role	the attribute	its value, or NULL
  *	RESET				the role									(its memberships and settings go)
  *	REVOKE				the member	the group						(by whichever grantor)
@@ -34,6 +35,7 @@ typedef enum PaxosRoleChangeKind
 	PAXOS_ROLE_MEMBER = 'M',
 	PAXOS_ROLE_RENAME = 'N',
 	PAXOS_ROLE_DROP = 'D',
+	PAXOS_ROLE_DECISION = 'X', /* from version 7 on */
 	PAXOS_ROLE_ATTRIBUTE = 'A',
 	PAXOS_ROLE_RESET = 'R',
 	PAXOS_ROLE_REVOKE = 'V',

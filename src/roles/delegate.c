@@ -34,6 +34,7 @@
 #include "utils/guc.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
+#include "utils/timeout.h"
 #include "utils/timestamp.h"
 #include "utils/varlena.h"
 
@@ -46,6 +47,8 @@
 #include "replicated/database.h"
 #include "roles/delegate.h"
 #include "roles/origin.h"
+#include "roles/taking.h"
+#include "roles/verdict.h"
 #include "writeset/capture.h"
 
 #define QUEUE_BYTES 16384
@@ -77,6 +80,9 @@ typedef struct Request
 	int cluster;
 	PaxosDelegateTask task;
 	int n_statements;
+	int n_taking; /* of a mixed transaction; they follow the others */
+	PaxosMixedId of;
+	int timeout_ms;
 
 	/* For each statement: the OID and name of three users, each setting, its text, and the value for FROM CURRENT. */
 	char texts[FLEXIBLE_ARRAY_MEMBER];
@@ -171,18 +177,21 @@ assign_value(VariableSetStmt *set, const char *value)
 	}
 }
 
-static void
+/* Returns whether it has taken something from a role. */
+static bool
 execute_next(const char **texts, ProcessUtilityContext context)
 {
 	PlannedStmt *statement = makeNode(PlannedStmt);
 	const char *current;
 	Node *stmt;
+	List *rights;
 
 	become_session(texts);
 	stmt = linitial_node(RawStmt, pg_parse_query(next_text(texts)))->stmt;
 	current = next_text(texts);
 	if (from_current(stmt) != NULL)
 		assign_value(from_current(stmt), current);
+	rights = paxos_role_rights(stmt);
 	statement->commandType = CMD_UTILITY;
 	statement->utilityStmt = stmt;
 	PushActiveSnapshot(GetTransactionSnapshot());
@@ -190,6 +199,49 @@ execute_next(const char **texts, ProcessUtilityContext context)
 				   NULL);
 	PopActiveSnapshot();
 	CommandCounterIncrement();
+	return paxos_role_rights_lost(stmt, rights) != NIL;
+}
+
+typedef struct Taking
+{
+	const char *texts;
+	int n;
+} Taking;
+
+static void
+execute_taking(void *arg)
+{
+	Taking *taking = arg;
+
+	for (int i = 0; i < taking->n; i++)
+		(void) execute_next(&taking->texts, PROCESS_UTILITY_QUERY);
+}
+
+static void
+commit_mixed(const Request *request)
+{
+	Taking taking = {request->texts, request->n_taking};
+
+	for (int i = 0; i < request->n_statements; i++)
+	{
+		if (execute_next(&taking.texts, PROCESS_UTILITY_QUERY))
+			ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+							errmsg("a role that the transaction uses was changed concurrently"),
+							errhint("The transaction might succeed if retried.")));
+	}
+	paxos_verdict_commit(request->of, execute_taking, &taking);
+}
+
+static PaxosDelegated
+give_verdict(const Request *request)
+{
+	if (request->task == PAXOS_DELEGATE_COMMIT)
+		commit_mixed(request);
+	else if (request->task == PAXOS_DELEGATE_COMPLETE)
+		paxos_verdict_complete(request->of);
+	else if (paxos_verdict_abort(request->of))
+		return PAXOS_DELEGATED_ABORTED;
+	return PAXOS_DELEGATED_DONE;
 }
 
 static PaxosDelegated
@@ -203,18 +255,28 @@ do_task(const Request *request)
 		return PAXOS_DELEGATED_OF_1_2;
 	paxos_roles_delegated = true;
 	paxos_roles_tried = request->task == PAXOS_DELEGATE_TRY;
+	if (request->task > PAXOS_DELEGATE_EXECUTE)
+		return give_verdict(request);
 	for (int i = 0; i < request->n_statements; i++)
-		execute_next(&texts,
-					 request->n_statements == 1 ? PROCESS_UTILITY_TOPLEVEL : PROCESS_UTILITY_QUERY);
+		(void) execute_next(&texts, request->n_statements == 1 ? PROCESS_UTILITY_TOPLEVEL
+															   : PROCESS_UTILITY_QUERY);
 	return request->task == PAXOS_DELEGATE_TRY &&
 				   (paxos_capture_current() == NULL || paxos_capture_current()->n_steps == 0)
 			   ? PAXOS_DELEGATED_LOCAL
 			   : PAXOS_DELEGATED_DONE;
 }
 
+/* Any other code would tell the client that nothing has changed. */
+static void
+report_as_unknown(void *arg)
+{
+	(void) errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN);
+}
+
 void
 paxos_delegate_main(Datum arg)
 {
+	static ErrorContextCallback committed = {.callback = report_as_unknown};
 	dsm_segment *segment = dsm_attach(DatumGetUInt32(arg));
 	const Request *request;
 	PaxosDelegated answer;
@@ -232,13 +294,19 @@ paxos_delegate_main(Datum arg)
 
 	SetCurrentStatementStartTimestamp();
 	StartTransactionCommand();
+	if (request->timeout_ms > 0)
+		enable_timeout_after(STATEMENT_TIMEOUT, request->timeout_ms);
 	answer = do_task(request);
 	if (request->task == PAXOS_DELEGATE_TRY)
 		AbortCurrentTransaction();
 	else
 		CommitTransactionCommand();
-	if (request->task == PAXOS_DELEGATE_EXECUTE)
+	if (request->task >= PAXOS_DELEGATE_EXECUTE)
+	{
+		committed.previous = error_context_stack;
+		error_context_stack = &committed;
 		paxos_ddl_propagate();
+	}
 	HOLD_INTERRUPTS();
 	pq_beginmessage(&message, ANSWER);
 	pq_sendbyte(&message, (uint8) answer);
@@ -279,7 +347,7 @@ paxos_delegate_describe(const char *sql, const Node *stmt)
 }
 
 static dsm_segment *
-make_request(int cluster, PaxosDelegateTask task, const List *statements)
+make_request(const Request *header, const List *statements)
 {
 	StringInfoData texts;
 	dsm_segment *segment;
@@ -292,9 +360,7 @@ make_request(int cluster, PaxosDelegateTask task, const List *statements)
 							   ((StringInfo) lfirst(lc))->len);
 	segment = dsm_create(QUEUE_BYTES + offsetof(Request, texts) + texts.len, 0);
 	request = request_in(segment);
-	request->cluster = cluster;
-	request->task = task;
-	request->n_statements = list_length(statements);
+	memcpy(request, header, offsetof(Request, texts));
 	memcpy(request->texts, texts.data, texts.len);
 	shm_mq_set_receiver(shm_mq_create(dsm_segment_address(segment), QUEUE_BYTES), MyProc);
 	return segment;
@@ -388,13 +454,13 @@ await_answer(shm_mq_handle *queue, BackgroundWorkerHandle *worker, bool notices)
 	return PAXOS_DELEGATED_NO_WORKER;
 }
 
-PaxosDelegated
-paxos_delegate(int cluster, PaxosDelegateTask task, const List *statements, int wait_ms)
+static PaxosDelegated
+delegate(const Request *header, const List *statements, int wait_ms)
 {
-	dsm_segment *segment = make_request(cluster, task, statements);
+	dsm_segment *segment = make_request(header, statements);
 	BackgroundWorkerHandle *worker = start_worker(segment, wait_ms);
 	PaxosDelegated answer = PAXOS_DELEGATED_NO_WORKER;
-	bool executes = task == PAXOS_DELEGATE_EXECUTE;
+	bool executes = header->task >= PAXOS_DELEGATE_EXECUTE;
 
 	if (worker != NULL)
 	{
@@ -407,7 +473,7 @@ paxos_delegate(int cluster, PaxosDelegateTask task, const List *statements, int 
 					(errcode(executes ? ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN
 									  : ERRCODE_CANNOT_CONNECT_NOW),
 					 errmsg("the worker that executes the statement in database \"%s\" has ended",
-							paxos_cluster_database(cluster)),
+							paxos_cluster_database(header->cluster)),
 					 executes ? errdetail("The statement may or may not have taken effect.") : 0));
 
 		/* The next statement may need its slot, or the database for itself. */
@@ -417,4 +483,28 @@ paxos_delegate(int cluster, PaxosDelegateTask task, const List *statements, int 
 	}
 	dsm_detach(segment);
 	return answer;
+}
+
+PaxosDelegated
+paxos_delegate(int cluster, PaxosDelegateTask task, const List *statements, int wait_ms)
+{
+	Request header = {.cluster = cluster, .task = task, .n_statements = list_length(statements)};
+
+	return delegate(&header, statements, wait_ms);
+}
+
+bool
+paxos_delegate_verdict(PaxosDelegateTask task, PaxosMixedId of, const List *giving,
+					   const List *taking, int timeout_ms)
+{
+	Request header = {PAXOS_ROOT, task, list_length(giving), list_length(taking), of, timeout_ms};
+	PaxosDelegated answer = delegate(&header, list_concat_copy(giving, taking),
+									 timeout_ms > 0 ? timeout_ms : paxos_statement_timeout_ms);
+
+	if (answer != PAXOS_DELEGATED_DONE && answer != PAXOS_DELEGATED_ABORTED)
+		ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
+						errmsg("database \"%s\" is not available on this node",
+							   paxos_cluster_database(PAXOS_ROOT)),
+						errhint("Connect to another node.")));
+	return answer == PAXOS_DELEGATED_DONE;
 }

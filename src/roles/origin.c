@@ -17,7 +17,7 @@
  * But a role that is going to be rejected, or to change nothing, must not keep others waiting.  It gets the locks only
  * if PostgreSQL has accepted its statement after all.
  *
- * No state.
+ * State: the last transaction that has changed roles without a step.
  */
 #include "postgres.h"
 
@@ -30,6 +30,7 @@
 #include "commands/extension.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
+#include "storage/proc.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/guc_tables.h"
@@ -39,6 +40,7 @@
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/settings.h"
+#include "base/subtransaction.h"
 #include "base/version.h"
 #include "ddl/catalog/object_name.h"
 #include "ddl/origin/members.h"
@@ -83,6 +85,9 @@ typedef struct Statement
 
 bool paxos_roles_delegated = false;
 bool paxos_roles_tried = false;
+bool paxos_roles_postponed = false;
+
+static LocalTransactionId uncommitted_in = InvalidLocalTransactionId;
 
 /* ---- which roles ---- */
 
@@ -596,6 +601,32 @@ rename_role(Statement *s, const RenameStmt *stmt)
 }
 
 static void
+run_caught(void *s)
+{
+	run(s);
+}
+
+/* PostgreSQL checks the privileges first.  The session has found that nothing will depend on its only role. */
+static void
+run_postponed_drop(Statement *s)
+{
+	ErrorData *error = paxos_catch_error(run_caught, s);
+
+	if (error != NULL && error->sqlerrcode != ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST)
+		ReThrowError(error);
+}
+
+static const char *
+postponed_id(const char *name)
+{
+	const PaxosReplicatedRole *role = paxos_replicated_role(name, NULL);
+
+	return paxos_roles_postponed && role != NULL && !px_number_is_open(role->id)
+			   ? psprintf(INT64_FORMAT, role->id)
+			   : NULL;
+}
+
+static void
 drop_roles(Statement *s, const DropRoleStmt *stmt)
 {
 	List *local = NIL;
@@ -603,7 +634,7 @@ drop_roles(Statement *s, const DropRoleStmt *stmt)
 	ListCell *lc;
 	ListCell *ln;
 
-	if (s->entitled)
+	if (s->entitled && !paxos_roles_postponed)
 		paxos_roles_catch_up();
 	foreach (lc, roles_of(stmt->roles))
 	{
@@ -617,14 +648,18 @@ drop_roles(Statement *s, const DropRoleStmt *stmt)
 		char *name = GetUserNameFromId(lfirst_oid(lc), false);
 
 		if (is_replicated(s, lfirst_oid(lc)))
-			s->d.changes = paxos_role_change_add(s->d.changes, PAXOS_ROLE_DROP, name, NULL, NULL);
+			s->d.changes = paxos_role_change_add(s->d.changes, PAXOS_ROLE_DROP, name,
+												 postponed_id(name), NULL);
 		else
 		{
 			local = lappend_oid(local, lfirst_oid(lc));
 			names = lappend(names, name);
 		}
 	}
-	run(s);
+	if (paxos_roles_postponed)
+		run_postponed_drop(s);
+	else
+		run(s);
 	foreach (lc, s->d.changes)
 		ask_for_dependents(((PaxosRoleChange *) lfirst(lc))->role);
 	forboth (lc, local, ln, names)
@@ -987,6 +1022,47 @@ paxos_role_statement(PaxosUtility *u)
 
 /* ---- later DDL of the transaction ---- */
 
+void
+paxos_note_uncommitted_roles(void)
+{
+	uncommitted_in = PaxosMyTransaction();
+}
+
+static bool
+uses_role(const char *sql, Oid owner, Oid role)
+{
+	const char *name = GetUserNameFromId(role, true);
+
+	return name != NULL &&
+		   (is_member_of_role_nosuper(owner, role) || paxos_mentions_role(sql, name));
+}
+
+static bool
+is_uncommitted(HeapTuple row)
+{
+	return TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(row->t_data));
+}
+
+static bool
+uses_uncommitted_row(const char *sql, Oid owner)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_scan_all(AuthIdRelationId, NULL))
+	{
+		if (is_uncommitted(lfirst(lc)) &&
+			uses_role(sql, owner, ((Form_pg_authid) lfirst_form(lc))->oid))
+			return true;
+	}
+	foreach (lc, paxos_scan_all(AuthMemRelationId, NULL))
+	{
+		if (is_uncommitted(lfirst(lc)) &&
+			uses_role(sql, owner, ((Form_pg_auth_members) lfirst_form(lc))->member))
+			return true;
+	}
+	return false;
+}
+
 static bool
 is_needed(const PaxosRoleChange *change, const char *sql, Oid owner)
 {
@@ -1001,8 +1077,7 @@ is_needed(const PaxosRoleChange *change, const char *sql, Oid owner)
 		case PAXOS_ROLE_RENAME:
 		case PAXOS_ROLE_GRANT:
 			role = get_role_oid(name, true);
-			return OidIsValid(role) &&
-				   (is_member_of_role_nosuper(owner, role) || paxos_mentions_role(sql, name));
+			return OidIsValid(role) && uses_role(sql, owner, role);
 		default:
 			return false;
 	}
@@ -1014,6 +1089,10 @@ paxos_needs_uncommitted_role(const char *sql, const char *owner)
 	const PaxosCapture *set = paxos_capture_current();
 	Oid role = owner != NULL ? get_role_oid(owner, true) : InvalidOid;
 
+	if (!OidIsValid(role))
+		role = BOOTSTRAP_SUPERUSERID;
+	if (uncommitted_in == PaxosMyTransaction() && uses_uncommitted_row(sql, role))
+		return true;
 	for (int i = 0; set != NULL && i < set->n_steps; i++)
 	{
 		const PaxosDdlOp *op = &set->steps[i].step.ddl;
@@ -1021,7 +1100,7 @@ paxos_needs_uncommitted_role(const char *sql, const char *owner)
 
 		foreach (lc, op->kind == PAXOS_DDL_ROLE ? paxos_role_changes_of(op) : NIL)
 		{
-			if (is_needed(lfirst(lc), sql, OidIsValid(role) ? role : BOOTSTRAP_SUPERUSERID))
+			if (is_needed(lfirst(lc), sql, role))
 				return true;
 		}
 	}

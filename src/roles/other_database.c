@@ -12,8 +12,8 @@
  * ROLLBACK TO has undone it before the next SAVEPOINT.
  *
  * On a replicated server, each statement has a *home*: the root for roles, and a database for its own settings and privileges.  If all
- * are at home here, nothing is undone.  Otherwise each run of statements with the same home is a transaction there.  What cannot be
- * repeated is rejected.
+ * are at home here, nothing is undone.  Otherwise each run of statements with the same home is a transaction there.  But a further
+ * database commits its own changes together with those of the root (roles/mixed.c).  What cannot be repeated is rejected.
  *
  * State: of the current transaction, its statements about roles, and which databases it has found to be replicated.
  */
@@ -30,6 +30,7 @@
 #include "storage/lmgr.h"
 #include "storage/proc.h"
 #include "utils/acl.h"
+#include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/guc_tables.h"
 #include "utils/memutils.h"
@@ -43,17 +44,22 @@
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "base/subtransaction.h"
+#include "base/version.h"
 #include "privileges/built_in.h"
 #include "replicated/closed.h"
 #include "replicated/database.h"
 #include "replicated/one_node.h"
 #include "replicated/server.h"
 #include "roles/delegate.h"
+#include "roles/mixed.h"
 #include "roles/order.h"
 #include "roles/origin.h"
 #include "roles/other_database.h"
+#include "roles/taking.h"
 #include "roles/undo.h"
 #include "session/late_cancel.h"
+#include "writeset/alone.h"
+#include "writeset/capture.h"
 
 #define HINT_LOCAL "SET paxos.ddl = tables to change one server on purpose."
 
@@ -75,6 +81,11 @@ typedef struct Statement
 	const char *name;
 	StringInfo description;
 	int home; /* on a replicated server, a cluster; else -1 */
+
+	/* For a mixed transaction, if the root is its home. */
+	bool renames;
+	List *parts;  /* paxos_role_parts() */
+	List *taking; /* the descriptions to postpone; NIL if it has taken nothing from a role */
 } Statement;
 
 typedef struct Transaction
@@ -85,6 +96,8 @@ typedef struct Transaction
 	List *statements;
 	CommandId next_command; /* the first that no statement about roles has used up */
 	bool changes_more;
+	bool in_root; /* of a replicated server, and has had such a statement */
+	bool listens;
 	bool has_savepoint;
 	bool changed_more_at_savepoint; /* at the latest */
 } Transaction;
@@ -284,14 +297,16 @@ is_here(int cluster)
 	return get_database_oid(paxos_cluster_database(cluster), true) == MyDatabaseId;
 }
 
+/* 'reason' is a sentence, or NULL. */
 static void
-refuse_away_from_home(const Statement *s)
+refuse_away_from_home(const Statement *s, const char *reason)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 			 errmsg("cannot replicate %s together with other changes of this database", s->name),
-			 errdetail("The statement is replicated through database \"%s\".",
-					   paxos_cluster_database(s->home)),
+			 errdetail("The statement is replicated through database \"%s\".%s%s",
+					   paxos_cluster_database(s->home), reason != NULL ? "  " : "",
+					   reason != NULL ? reason : ""),
 			 errhint("Issue it in a transaction of its own, or in that database."),
 			 errhidestmt(true), errhidecontext(true)));
 }
@@ -309,19 +324,103 @@ first_away_from_home(const List *statements)
 	return NULL;
 }
 
-static void
-send_home(const Transaction *t, const List *statements, bool prepares)
+static List *
+live_statements(const Transaction *t)
 {
-	const Statement *away = first_away_from_home(statements);
+	List *statements = NIL;
+	ListCell *lc;
+
+	foreach (lc, t->statements)
+	{
+		if (TransactionIdIsCurrentTransactionId(((Statement *) lfirst(lc))->xid))
+			statements = lappend(statements, lfirst(lc));
+	}
+	return statements;
+}
+
+/* The first statement that cannot be part of a mixed transaction, or NULL.  Sets the reason unless it is obvious. */
+static const Statement *
+first_unmixable(const Transaction *t, const List *statements, const char **reason)
+{
+	List *taken = NIL;
+	ListCell *lc;
+
+	foreach (lc, statements)
+	{
+		const Statement *s = lfirst(lc);
+
+		if (is_here(s->home))
+			continue;
+		if (s->home != PAXOS_ROOT || !PaxosIsFurther(paxos_cluster) || !is_here(paxos_cluster))
+			return s;
+		if (!paxos_version_reached(PAXOS_VERSION_1_5))
+			*reason = "Not all members run version 1.5 of paxos_ext.";
+		else if (s->renames)
+			*reason = "It renames a role.";
+		else if (t->listens)
+			*reason = "The transaction has executed LISTEN or UNLISTEN.";
+		else if (s->taking != NIL)
+			taken = list_concat(taken, s->parts);
+		else if (list_intersection(s->parts, taken) != NIL)
+			*reason = "It depends on what an earlier statement has dropped, or taken from a role.";
+		if (*reason != NULL)
+			return s;
+	}
+	return NULL;
+}
+
+static void
+require_mixable(const Transaction *t, const List *statements)
+{
+	const char *reason = NULL;
+	const Statement *s = first_unmixable(t, statements, &reason);
+
+	if (s != NULL)
+		refuse_away_from_home(s, reason);
+}
+
+/* Without other changes, one that cannot be mixed is still sent home, in several transactions. */
+static bool
+is_mixed(const Transaction *t, const List *statements)
+{
+	const char *reason = NULL;
+
+	if (t->changes_more)
+		require_mixable(t, statements);
+	return t->changes_more ||
+		   (paxos_capture_current() != NULL && paxos_capture_current()->n_steps > 0 &&
+			first_unmixable(t, statements, &reason) == NULL);
+}
+
+static List *
+commit_mixed(const List *statements)
+{
+	MemoryContext caller = MemoryContextSwitchTo(transaction_cxt);
+	List *giving = NIL;
+	List *taking = NIL;
+	ListCell *lc;
+
+	foreach (lc, statements)
+	{
+		const Statement *s = lfirst(lc);
+
+		if (s->taking != NIL)
+			taking = list_concat(taking, s->taking);
+		else if (s->home == PAXOS_ROOT)
+			giving = lappend(giving, s->description);
+	}
+	MemoryContextSwitchTo(caller);
+	return paxos_mixed_commit(giving, taking, transaction_cxt);
+}
+
+static List *
+commit_in_runs(const List *statements)
+{
 	MemoryContext caller;
 	List *descriptions = NIL;
 	List *settings;
 	List *all;
 
-	if (away == NULL)
-		return;
-	if (t->changes_more || prepares)
-		refuse_away_from_home(away);
 	caller = MemoryContextSwitchTo(transaction_cxt);
 	all = list_copy(statements);
 	MemoryContextSwitchTo(caller);
@@ -341,6 +440,20 @@ send_home(const Transaction *t, const List *statements, bool prepares)
 							errhint("Connect to another node.")));
 		descriptions = NIL;
 	}
+	return settings;
+}
+
+static void
+send_home(const Transaction *t, const List *statements, bool prepares)
+{
+	const Statement *away = first_away_from_home(statements);
+	List *settings;
+
+	if (away == NULL)
+		return;
+	if (prepares)
+		refuse_away_from_home(away, "The transaction is being prepared.");
+	settings = is_mixed(t, statements) ? commit_mixed(statements) : commit_in_runs(statements);
 	HOLD_CANCEL_INTERRUPTS();
 	paxos_undo_restore_settings(settings);
 	RESUME_CANCEL_INTERRUPTS();
@@ -374,25 +487,37 @@ end_transaction(Transaction *t, const List *statements, bool prepares)
 }
 
 /* PostgreSQL stops the timer of a statement before its commit, but here the commit does the statement's work. */
+static bool
+start_timer(void)
+{
+	if (StatementTimeout <= 0 || MyBackendType != B_BACKEND ||
+		get_timeout_active(STATEMENT_TIMEOUT))
+		return false;
+	enable_timeout_after(STATEMENT_TIMEOUT, StatementTimeout);
+	return true;
+}
+
+/* Fences can wait for prepared transactions, and for CREATE DATABASE.  The write set then finds them in place. */
+static pg_noinline void
+put_up_fences(void)
+{
+	bool sets_timer = start_timer();
+
+	paxos_order_before_attempt();
+	if (sets_timer)
+		disable_timeout(STATEMENT_TIMEOUT, false);
+}
+
 static pg_noinline void
 delegate_statements(bool prepares)
 {
 	ErrorContextCallback hiding = {.previous = error_context_stack, .callback = hide_statement};
-	List *statements = NIL;
+	List *statements = live_statements(&transaction);
 	bool sets_timer;
-	ListCell *lc;
 
-	foreach (lc, transaction.statements)
-	{
-		if (TransactionIdIsCurrentTransactionId(((Statement *) lfirst(lc))->xid))
-			statements = lappend(statements, lfirst(lc));
-	}
 	if (statements == NIL)
 		return;
-	sets_timer = StatementTimeout > 0 && MyBackendType == B_BACKEND &&
-				 !get_timeout_active(STATEMENT_TIMEOUT);
-	if (sets_timer)
-		enable_timeout_after(STATEMENT_TIMEOUT, StatementTimeout);
+	sets_timer = start_timer();
 	error_context_stack = &hiding;
 	end_transaction(&transaction, statements, prepares);
 	error_context_stack = hiding.previous;
@@ -404,8 +529,11 @@ delegate_statements(bool prepares)
 void
 paxos_other_database_before_commit(bool prepares)
 {
-	if (transaction.id == PaxosMyTransaction())
-		delegate_statements(prepares);
+	if (transaction.id != PaxosMyTransaction())
+		return;
+	if (transaction.in_root && !prepares)
+		put_up_fences();
+	delegate_statements(prepares);
 }
 
 /* These write nothing before the commit, and would be lost with it. */
@@ -498,6 +626,24 @@ skip_guard(void *arg)
 	paxos_utility_pass(&u);
 }
 
+/* DROP ROLE is postponed for each role that has existed, because a later statement can create one of the others. */
+static void
+note_effect(Statement *s, const Node *stmt, const List *rights)
+{
+	List *lost = paxos_role_rights_lost(stmt, rights);
+	ListCell *lc;
+
+	s->renames = IsA(stmt, RenameStmt);
+	s->parts = paxos_role_parts(stmt, lost);
+	if (lost != NIL && !IsA(stmt, DropRoleStmt))
+		s->taking = list_make1(s->description);
+	foreach (lc, IsA(stmt, DropRoleStmt) ? lost : NIL)
+		s->taking = lappend(
+			s->taking,
+			paxos_delegate_describe(
+				psprintf("DROP ROLE IF EXISTS %s", quote_identifier(strVal(lfirst(lc)))), stmt));
+}
+
 /* A statement that fails can use up a command ID, too, and its error can be caught. */
 static void
 role_statement(PaxosUtility *u, int home)
@@ -506,6 +652,8 @@ role_statement(PaxosUtility *u, int home)
 	Node *stmt = u->pstmt->utilityStmt;
 	MemoryContext caller = MemoryContextSwitchTo(transaction_cxt);
 	Statement *s = palloc(sizeof(Statement));
+	bool is_away = home >= 0 && !is_here(home);
+	List *rights = is_away ? paxos_role_rights(stmt) : NIL;
 	ErrorData *error;
 
 	*s = (Statement){.xid = GetCurrentTransactionId(),
@@ -514,16 +662,23 @@ role_statement(PaxosUtility *u, int home)
 					 .home = home};
 	MemoryContextSwitchTo(caller);
 	note_other_changes(t);
-	if (home >= 0 && !is_here(home) && t->changes_more)
-		refuse_away_from_home(s);
-	if (obstacle(t) == NULL)
+	if (is_away && t->changes_more)
+		require_mixable(t, list_make1(s));
+	if (is_away || obstacle(t) == NULL)
 		check_encoding(t, s);
-	error = paxos_catch_error(home >= 0 && !is_here(home) ? skip_guard : pass, u);
+	if (is_away)
+	{
+		paxos_note_uncommitted_roles();
+		paxos_alone_ends_slowly();
+	}
+	error = paxos_catch_error(is_away ? skip_guard : pass, u);
 	CommandCounterIncrement();
 	t->next_command = GetCurrentCommandId(false);
 	if (error != NULL)
 		ReThrowError(error);
 	MemoryContextSwitchTo(transaction_cxt);
+	if (is_away)
+		note_effect(s, stmt, rights);
 	t->statements = lappend(t->statements, s);
 	MemoryContextSwitchTo(caller);
 	if (home < 0 && obstacle(t) != NULL)
@@ -761,6 +916,7 @@ owned_statement_of_server(PaxosUtility *u)
 
 		if (after == NULL || ItemPointerEquals(&before[i]->t_self, &after->t_self))
 			continue;
+		paxos_note_one_node(); /* it is in no write set */
 		LockSharedObject(DatabaseRelationId, d[i].oid, 1, RowExclusiveLock);
 		paxos_shared_of(i)->privileges_changed = true;
 		paxos_wake_steward();
@@ -775,6 +931,7 @@ statement_of_server(PaxosUtility *u)
 	bool stands_alone = u->context == PROCESS_UTILITY_TOPLEVEL && !IsTransactionBlock() &&
 						current_transaction()->statements == NIL;
 
+	current_transaction()->in_root = is_here(PAXOS_ROOT);
 	if (IsA(stmt, DropOwnedStmt) || IsA(stmt, ReassignOwnedStmt))
 		owned_statement_of_server(u);
 	else if (home < 0 || (is_here(home) && stands_alone))
@@ -782,7 +939,8 @@ statement_of_server(PaxosUtility *u)
 	else
 	{
 		/* PostgreSQL checks it against this node's roles first, and only the root's sessions wait for those. */
-		if (!is_here(PAXOS_ROOT) && current_transaction()->statements == NIL)
+		if (!is_here(PAXOS_ROOT) &&
+			(current_transaction()->statements == NIL || IsA(stmt, DropRoleStmt)))
 			paxos_roles_catch_up_root(IsA(stmt, DropRoleStmt));
 		role_statement(u, home);
 	}
@@ -808,6 +966,8 @@ paxos_other_database_utility(PaxosUtility *u)
 		note_savepoint(((TransactionStmt *) stmt)->kind);
 	if (acts_at_commit(stmt))
 		current_transaction()->changes_more = true;
+	if (IsA(stmt, ListenStmt) || IsA(stmt, UnlistenStmt))
+		current_transaction()->listens = true;
 	if (paxos_server_is_whole() && concerns_server(stmt) && !paxos_roles_delegated)
 	{
 		statement_of_server(u);

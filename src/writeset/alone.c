@@ -342,11 +342,19 @@ explains_for_ordinary_role(void)
 		   !has_privs_of_role(GetSessionUserId(), ROLE_PG_DATABASE_OWNER);
 }
 
+static LocalTransactionId ends_slowly_in = InvalidLocalTransactionId;
+
+void
+paxos_alone_ends_slowly(void)
+{
+	ends_slowly_in = PaxosMyTransaction();
+}
+
 bool
 paxos_alone_ends_quickly(void)
 {
-	return holds_cursor_in != PaxosMyTransaction() && !has_many_portals() &&
-		   !paxos_foreign_was_read() && !explains_for_ordinary_role();
+	return ends_slowly_in != PaxosMyTransaction() && holds_cursor_in != PaxosMyTransaction() &&
+		   !has_many_portals() && !paxos_foreign_was_read() && !explains_for_ordinary_role();
 }
 
 ResourceOwner

@@ -40,6 +40,9 @@ extern void paxos_alone_fire_triggers(void);
 /* The plan has run.  Can the apply worker wait for the rest of the statement, and for its commit? */
 extern bool paxos_alone_ends_quickly(void);
 
+/* It cannot, in this transaction: the commit has other work. */
+extern void paxos_alone_ends_slowly(void);
+
 /* This plan has replaced that of the client's statement (writeset/restart.c).  NULL: none has. */
 extern void paxos_alone_adopt(const PlannedStmt *plan);
 

@@ -309,6 +309,7 @@ static void
 await_prepared(Proposal *p, px_slot blocker, const PaxosCommandResult *result)
 {
 	if (p->command.kind != PAXOS_COMMAND_PREPARE ||
+		paxos_gid_is_hidden(p->command.u.prepare.as->gid) ||
 		(LockTimeout > 0 && LockTimeout < DeadlockTimeout))
 		paxos_pins_await_lock(blocker, &p->waited_us);
 	else if (!paxos_pins_await(blocker, DeadlockTimeout, &p->waited_us))
@@ -536,12 +537,13 @@ refuse_to_prepare(void)
 bool
 paxos_writeset_prepare(PaxosPreparation *as)
 {
-	(void) let_features_join();
+	bool needed = let_features_join() && paxos_gid_is_hidden(as->gid);
+
 	paxos_beside_commit();
 	if (paxos_capture_local())
 		refuse_to_prepare();
-	if (!paxos_writeset_pending() &&
-		(paxos_extra_rows_need() == PAXOS_EXTRA_NEVER || paxos_capture_for_notifications() == NULL))
+	if (!paxos_writeset_pending() && ((!needed && paxos_extra_rows_need() == PAXOS_EXTRA_NEVER) ||
+									  paxos_capture_for_notifications() == NULL))
 		return false;
 	if (paxos_capture_current()->requests != NIL)
 		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),

@@ -30,8 +30,9 @@ is(everywhere('SELECT current_user', @d, user => 'web'), 'web,web,web', 'a trans
 $n3->sql(q{BEGIN; CREATE ROLE mixed; CREATE TABLE in_root (id int); GRANT ALL ON in_root TO mixed; COMMIT});
 $n3->sql(q{BEGIN; CREATE TABLE t (id int); GRANT TEMP ON DATABASE d TO mixed; COMMIT}, @d);
 is(everywhere(q{SELECT datacl::text ~ 'mixed=T' FROM pg_database WHERE datname = 'd'}, @d), 't,t,t', 'what is at home can be mixed with other changes');
-$n1->fails($_, '0A000', qr/together with other changes/, 'what is not is rejected', @d)
-  for 'BEGIN; INSERT INTO t VALUES (1); CREATE ROLE x; COMMIT', 'BEGIN; CREATE ROLE x; INSERT INTO t VALUES (1); COMMIT';
+$n1->fails($_, '0A000', qr/together with other changes/, 'that of another database is rejected', @d)
+  for 'BEGIN; INSERT INTO t VALUES (1); GRANT TEMP ON DATABASE e TO web; COMMIT',
+  'BEGIN; CREATE ROLE x; GRANT TEMP ON DATABASE e TO x; INSERT INTO t VALUES (1); COMMIT';
 is(everywhere(has_role('x')) . $n1->sql('SELECT count(*) FROM t', @d), '0,0,00', 'and has no effect');
 
 $n1->sql('GRANT SELECT ON t TO web', @d);

@@ -101,7 +101,7 @@ decide unusable => 'paxos_position';
 decide hidden => qw(
   acceptor becoming change configuration former_member journal_file keeper kv kv_expiry kv_version kv_versions lock locks log log_entry logical_progress member_memory node
   notification ordered_sequence prepared recorded replicated replicated_database replicated_subscription replicated_subscription_state request sequence_range
-  dropped_database dropped_role further_database role_order
+  dropped_database dropped_role further_database role_decision role_order
   session sessions set_part setting subscription unchecked_not_null verification window zone_files);
 decide readable => qw(
   activity alarms changes_kept cluster conversion_progress expiring_tables large_object latencies lock_waits members object objects parallel_apply replicated_role snapshot_progress stat_activity stats status tables
