@@ -49,6 +49,7 @@
 #include "roles/bootstrap.h"
 #include "roles/catalog_write.h"
 #include "roles/change.h"
+#include "roles/decision.h"
 #include "roles/deparse.h"
 #include "roles/former.h"
 #include "roles/replicated.h"
@@ -553,6 +554,9 @@ apply_changes(const Applying *a, const List *changes)
 			case PAXOS_ROLE_DROP:
 				drop(a, c);
 				break;
+			case PAXOS_ROLE_DECISION:
+				paxos_decision_apply(c);
+				break;
 			case PAXOS_ROLE_ATTRIBUTE:
 				if (!a->on_origin)
 					set_attribute(a, c);
@@ -587,7 +591,7 @@ void
 paxos_roles_apply(const PaxosDdlOp *op)
 {
 	Applying a = {.by_superuser = (op->flags & PAXOS_DDL_BY_SUPERUSER) != 0,
-				  .on_origin = !paxos_applying};
+				  .on_origin = !paxos_applying && paxos_proposed_verdict != PAXOS_VERDICT_COMPLETE};
 
 	if (paxos_database_replicated())
 		apply_changes(&a, paxos_role_changes_of(op));

@@ -45,6 +45,7 @@
 #include "replicated/server.h"
 #include "roles/catalog_write.h"
 #include "roles/change.h"
+#include "roles/decision.h"
 #include "roles/fence.h"
 #include "roles/order.h"
 #include "roles/replicated.h"
@@ -56,6 +57,16 @@ static int64 epoch = 0;       /* of this transaction's ORDER, or of its attempt 
 static uint64 fenced_set = 0; /* a digest of the databases that it covers */
 
 /* ---- a change of roles, in the root ---- */
+
+/* CREATE DATABASE can take any time.  If its session fails, a steward abandons the database. */
+static bool
+is_on_its_way(const PaxosListed *row)
+{
+	int cluster = paxos_place_numbered(row->number);
+
+	return row->state != PAXOS_LISTED_READY ||
+		   (cluster >= 0 && pg_atomic_read_u32(&paxos_shared_of(cluster)->loading_pid) != 0);
+}
 
 /* Waits until all are ready, and this node has them. */
 static void
@@ -76,6 +87,8 @@ settled_listing(PaxosListing *listing)
 		}
 		if (missing == NULL)
 			return;
+		if (is_on_its_way(missing))
+			deadline = paxos_order_deadline();
 		if (paxos_now_us() > deadline)
 			ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
 							errmsg("cannot change the role while database \"%s\" is unavailable on "
@@ -196,6 +209,9 @@ needs_order(void)
 {
 	const PaxosCapture *set = paxos_capture_current();
 
+	/* Its statements have taken nothing (roles/taking.c), and a fence would wait for its own prepared set. */
+	if (paxos_proposed_verdict == PAXOS_VERDICT_COMMIT)
+		return false;
 	for (int i = 0; set != NULL && i < set->n_steps && paxos_cluster == PAXOS_ROOT; i++)
 	{
 		const PaxosDdlOp *op = &set->steps[i].step.ddl;
