@@ -61,7 +61,7 @@ typedef struct Shared
 } Shared;
 
 const char *const paxos_listed_states[] = {"creating", "converting", "ready"};
-const char *const paxos_server_tables[] = {DATABASES, DROPPED, ORDER, NULL};
+const char *const paxos_server_tables[] = {DATABASES, DROPPED, ORDER, PAXOS_DECISION_TABLE, NULL};
 
 static Shared *shared = NULL;
 static LWLock *lock = NULL;
@@ -73,7 +73,8 @@ static PaxosListing to_publish;
 bool
 paxos_is_server_table(const char *name)
 {
-	return strcmp(name, DATABASES) == 0 || strcmp(name, DROPPED) == 0 || strcmp(name, ORDER) == 0;
+	return strcmp(name, DATABASES) == 0 || strcmp(name, DROPPED) == 0 || strcmp(name, ORDER) == 0 ||
+		   strcmp(name, PAXOS_DECISION_TABLE) == 0;
 }
 
 /* ---- rows ---- */

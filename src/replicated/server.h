@@ -54,6 +54,9 @@ typedef enum PaxosFate
 	PAXOS_DROPPED    /* by a user */
 } PaxosFate;
 
+/* Its rows are the business of roles/decision.c. */
+#define PAXOS_DECISION_TABLE "role_decision"
+
 /* In schema paxos; a snapshot brings those that have rows.  The last is NULL. */
 extern const char *const paxos_server_tables[];
 extern bool paxos_is_server_table(const char *name);

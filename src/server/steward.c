@@ -42,6 +42,7 @@
 #include "base/sleep.h"
 #include "base/worker.h"
 #include "roles/order.h"
+#include "roles/orphan.h"
 #include "server/root.h"
 #include "server/standing.h"
 #include "session/wait.h"
@@ -571,6 +572,7 @@ read_listing(Case *c)
 static void
 look_after_roles(Case *c)
 {
+	busy |= root.usable && paxos_orphans_look_after();
 	send_privileges(PAXOS_ROOT, MyDatabaseId);
 	PushActiveSnapshot(GetTransactionSnapshot());
 	paxos_roles_drop_unneeded();
