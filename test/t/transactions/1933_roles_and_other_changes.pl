@@ -94,6 +94,19 @@ $rival->query('ROLLBACK');
 $n3->sql('INSERT INTO t VALUES (100)', @d);
 is(everywhere(roles('x')), '0,0,0', 'nothing of these transactions remains');
 
+# The worker outlives its session, and comes with its commit after the steward's abort (paxos_verdict_commit()).
+my $workers = q{SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'paxos role statement'};
+$rival->query('BEGIN; ALTER ROLE r1 LOGIN');
+$n2->poll_sql($workers, 0);
+$s->query('BEGIN; INSERT INTO t VALUES (101); CREATE ROLE x; ALTER ROLE r1 CREATEDB');
+$s->ask('COMMIT');
+$n2->poll_sql("$workers AND wait_event_type IN ('Lock', 'Extension') AND backend_xid IS NOT NULL", 1);
+$n2->sql("SELECT pg_terminate_backend($s->{pid})");
+$n3->sql('INSERT INTO t VALUES (101)', @d);
+$rival->query('ROLLBACK');
+$n2->poll_sql($workers, 0);
+is($n2->sql(roles('x')), 0, 'the first verdict wins');
+
 # ---- concurrent ones ----
 my @runs = map { my $n = $_; $n->start_sql(join('', map { "SELECT hire($n->{number}0$_ + 1000);" } 1 .. 4), @d) } $c->nodes;
 is(join('', map { $c->node($_ + 1)->finish_sql($runs[$_])->{err} } 0 .. 2), '', 'concurrent transactions commit');
