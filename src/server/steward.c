@@ -44,6 +44,7 @@
 #include "roles/catalog_write.h"
 #include "roles/database_options.h"
 #include "roles/order.h"
+#include "roles/orphan.h"
 #include "server/beginning.h"
 #include "server/founding.h"
 #include "server/rename.h"
@@ -595,6 +596,7 @@ read_listing(Case *c)
 static void
 look_after_roles(Case *c)
 {
+	busy |= root.usable && paxos_orphans_look_after();
 	send_privileges(PAXOS_ROOT, MyDatabaseId);
 	paxos_database_options_follow(0, MyDatabaseId);
 	PushActiveSnapshot(GetTransactionSnapshot());
