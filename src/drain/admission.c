@@ -184,9 +184,10 @@ await_mark(void)
 static void
 refuse_unfinished(const char *name)
 {
-	ereport(FATAL, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
-					errmsg("database \"%s\" is being created, renamed or dropped on this server", name),
-					errhint("Connect to another node.")));
+	ereport(FATAL,
+			(errcode(ERRCODE_CANNOT_CONNECT_NOW),
+			 errmsg("database \"%s\" is being created, renamed or dropped on this server", name),
+			 errhint("Connect to another node.")));
 }
 
 /* No client sees a further database before it is ready.  And "does not exist" would keep it from trying its next host. */

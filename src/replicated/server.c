@@ -64,7 +64,8 @@ typedef struct Shared
 } Shared;
 
 const char *const paxos_listed_states[] = {"creating", "converting", "ready"};
-const char *const paxos_server_tables[] = {DATABASES, OPTIONS, DROPPED, ORDER, PAXOS_DECISION_TABLE, NULL};
+const char *const paxos_server_tables[] = {DATABASES, OPTIONS, DROPPED, ORDER, PAXOS_DECISION_TABLE,
+										   NULL};
 
 static Shared *shared = NULL;
 static LWLock *lock = NULL;
