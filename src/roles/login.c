@@ -34,6 +34,7 @@
 #include "utils/syscache.h"
 
 #include "base/clusters.h"
+#include "base/error.h"
 #include "base/flag.h"
 #include "base/settings.h"
 #include "base/shmem.h"
