@@ -205,7 +205,7 @@ record(const void *argument)
 	PaxosNodeRow row = {0};
 	px_node former = paxos_node_row_read(&row) && row.begun ? row.node_id : 0;
 	const PaxosMember *member;
-	First first;
+	First first = {0};
 
 	if (former == root->self)
 		elog(ERROR, "this node has begun already");
@@ -295,7 +295,9 @@ begun_as(int64 number, bool forget)
 	row = systable_getnext(scan);
 	if (HeapTupleIsValid(row))
 	{
-		node = (px_node) atoi(NameStr(*DatumGetName(paxos_own_value(rel, row, COLUMN_NODE))));
+		Datum text = DirectFunctionCall1(nameout, paxos_own_value(rel, row, COLUMN_NODE));
+
+		node = (px_node) pg_strtoint32(DatumGetCString(text));
 		if (forget)
 			CatalogTupleDelete(rel, &row->t_self);
 	}
