@@ -19,8 +19,12 @@
  */
 #include "postgres.h"
 
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/table.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
+#include "catalog/indexing.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
@@ -32,6 +36,7 @@
 #include "utils/guc.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
+#include "utils/rel.h"
 #include "utils/snapmgr.h"
 #include "utils/wait_event.h"
 
@@ -61,6 +66,7 @@
 #include "extensions/table.h"
 #include "large_objects/apply.h"
 #include "large_objects/catalog.h"
+#include "leases/keyed_op.h"
 #include "logical/progress.h"
 #include "logical/subscribed.h"
 #include "logical/subscription_apply.h"
@@ -72,6 +78,7 @@
 #include "replicated/pins.h"
 #include "replicated/server.h"
 #include "replicated/session_preload.h"
+#include "roles/fence.h"
 #include "roles/former.h"
 #include "roles/replicated.h"
 #include "sequences/ordered_catalog.h"
@@ -104,7 +111,8 @@ typedef enum Purpose
 {
 	LEAVE,
 	DETACH, /* tables and objects stay, as local ones */
-	REJOIN  /* the list of replicated roles stays, so that the snapshot can drop and rename them */
+	COPY, /* the database is a copy, which keeps its consensus tables and their slot for a new cluster */
+	REJOIN /* the list of replicated roles stays, so that the snapshot can drop and rename them */
 } Purpose;
 
 static void
@@ -311,22 +319,15 @@ static const PaxosOwnColumn nothing_applied[] = {{"applied", "0"},       {"diges
 												 {"configuration", "0"}, {"window_from", "0"},
 												 {"window_used", "0"},   {0}};
 static const PaxosOwnColumn no_journal[] = {{"salt", "0"}, {"moved", "0"}, {0}};
-static const PaxosOwnColumn nothing_promised[] = {
-	{"promised", "0"}, {"truncated", "0"}, {"longest_lease_us", "0"}, {0}};
+static const PaxosOwnColumn no_origins[] = {
+	{"origins", "{}"}, {"requests", "0"}, {"request_bytes", "0"}, {"configuration", "0"}, {0}};
 
-/* All tables of this node. */
+/* What the log has made. */
 static void
-clear_tables(Purpose purpose)
+clear_replicated(Purpose purpose)
 {
-	int nest_level = paxos_secure_search_path();
-	Oid user;
-	int security;
 	ListCell *lc;
 
-	/* The caller needs only EXECUTE. */
-	GetUserIdAndSecContext(&user, &security);
-	SetUserIdAndSecContext(BOOTSTRAP_SUPERUSERID, security | SECURITY_LOCAL_USERID_CHANGE);
-	SPI_connect();
 	if (purpose == DETACH)
 		paxos_set_closed(false);
 	else
@@ -360,29 +361,80 @@ clear_tables(Purpose purpose)
 	paxos_own_table_clear("session");
 	paxos_own_table_clear("lock");
 	paxos_own_table_clear("subscription");
+	paxos_database_clear();
+	run("DELETE FROM paxos.window", SPI_OK_DELETE);
+	run("TRUNCATE paxos.recorded, paxos.change", SPI_OK_UTILITY);
+	paxos_own_row_update("replicated", nothing_applied);
+}
+
+/* Their clients are those of the original.  The keeper deletes the rows that refer to them. */
+static void
+end_leases(void)
+{
+	Relation rel = paxos_open_internal("session", RowExclusiveLock);
+	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, GetActiveSnapshot(), 0, NULL);
+	Datum killed = CStringGetTextDatum("killed");
+	HeapTuple row;
+
+	while (HeapTupleIsValid(row = systable_getnext(scan)))
+		CatalogTupleUpdate(rel, &row->t_self,
+						   heap_modify_tuple_by_cols(row, RelationGetDescr(rel), 1,
+													 (int[]){PAXOS_SESSION_ENDED}, &killed,
+													 (bool[]){false}));
+	systable_endscan(scan);
+	table_close(rel, NoLock);
+}
+
+static void
+clear_for_copy(void)
+{
+	paxos_becoming_give_up_all();
+	(void) paxos_subscriptions_clear();
+	paxos_own_table_clear(PAXOS_DROPPED_ROLES);
+	paxos_own_table_clear("notification");
+	end_leases();
+	paxos_own_row_update("replicated", no_origins);
+}
+
+/* All tables of this node. */
+static void
+clear_tables(Purpose purpose)
+{
+	int nest_level = paxos_secure_search_path();
+	Oid user;
+	int security;
+
+	/* The caller needs only EXECUTE. */
+	GetUserIdAndSecContext(&user, &security);
+	SetUserIdAndSecContext(BOOTSTRAP_SUPERUSERID, security | SECURITY_LOCAL_USERID_CHANGE);
+	SPI_connect();
+	if (purpose == COPY)
+		clear_for_copy();
+	else
+		clear_replicated(purpose);
 	paxos_own_table_clear(PAXOS_PROGRESS_TABLE);
 	paxos_own_table_clear(PAXOS_PREPARED_TABLE);
-	paxos_database_clear();
-	if (purpose != REJOIN)
-		paxos_server_clear();
 	if (purpose != REJOIN)
 	{
+		paxos_server_clear();
 		paxos_replicated_roles_clear();
 		paxos_own_table_clear("setting");
 	}
 	run("DELETE FROM paxos.request", SPI_OK_DELETE);
-	run("DELETE FROM paxos.window", SPI_OK_DELETE);
-	run("TRUNCATE paxos.set_part", SPI_OK_UTILITY);
-	run("TRUNCATE paxos.recorded, paxos.change", SPI_OK_UTILITY);
-	paxos_own_row_update("replicated", nothing_applied);
-	run("TRUNCATE paxos.log_entry", SPI_OK_UTILITY);
+	run("TRUNCATE paxos.set_part, paxos.log_entry", SPI_OK_UTILITY);
 	paxos_own_row_update("journal_file", no_journal);
 	run("DELETE FROM paxos.configuration", SPI_OK_DELETE);
 	run("DELETE FROM paxos.member_memory", SPI_OK_DELETE);
 	run("DELETE FROM paxos.verification", SPI_OK_DELETE);
 	paxos_own_table_clear("former_member");
 	paxos_own_row_delete("node");
-	paxos_own_row_update("acceptor", nothing_promised);
+	paxos_own_row_update(
+		"acceptor",
+		(PaxosOwnColumn[]){
+			{"promised", "0"},
+			{"truncated", purpose == COPY ? psprintf(UINT64_FORMAT, paxos_node_applied()) : "0"},
+			{"longest_lease_us", "0"},
+			{0}});
 	SPI_finish();
 	SetUserIdAndSecContext(user, security);
 	AtEOXact_GUC(true, nest_level);
@@ -432,6 +484,12 @@ void
 paxos_leave_here(bool detach)
 {
 	leave(detach ? DETACH : LEAVE);
+}
+
+void
+paxos_leave_as_copy(void)
+{
+	leave(COPY);
 }
 
 static PaxosMembership

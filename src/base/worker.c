@@ -27,6 +27,7 @@
 #include "base/clusters.h"
 #include "base/compat.h"
 #include "base/hold_off.h"
+#include "base/places.h"
 #include "base/settings.h"
 #include "base/stand_aside.h"
 #include "base/worker.h"
@@ -44,6 +45,7 @@ leave(int code, Datum arg)
 	if (*place == PaxosMyProcNumber())
 		*place = -1;
 	LWLockRelease(place_lock);
+	paxos_place_check_worker();
 }
 
 static void
@@ -131,7 +133,7 @@ paxos_worker_begin(pqsigfunc on_reload, pqsigfunc on_end, LWLock *lock, int *pro
 	*procno = PaxosMyProcNumber();
 	LWLockRelease(lock);
 
-	BackgroundWorkerInitializeConnection(paxos_database, NULL, 0);
+	BackgroundWorkerInitializeConnection(paxos_database, NULL, BGWORKER_BYPASS_ALLOWCONN);
 	paxos_worker_secure();
 	pgstat_report_activity(STATE_IDLE, NULL);
 }

@@ -38,6 +38,7 @@
 #include "ddl/origin/propagate.h"
 #include "drain/admission.h"
 #include "guard/logical_target.h"
+#include "guard/unseen.h"
 #include "hooks/client_message.h"
 #include "hooks/database_defaults.h"
 #include "hooks/dependents.h"
@@ -47,6 +48,7 @@
 #include "indexes/reindex.h"
 #include "large_objects/watch.h"
 #include "leases/advisory.h"
+#include "logical/slot_names.h"
 #include "logical/subscriber.h"
 #include "net/connection.h"
 #include "notify/capture.h"
@@ -88,6 +90,7 @@ check_transaction(bool prepares)
 	paxos_login_before_commit();
 
 	paxos_large_object_before_commit();
+	paxos_slot_names_before_commit();
 	paxos_other_database_before_commit(prepares);
 }
 
@@ -104,6 +107,7 @@ before_commit(void)
 	paxos_waits_forget();
 
 	/* At a login, the checks need the settings of the database. */
+	paxos_unseen_before_commit();
 	paxos_database_defaults_before_commit();
 	paxos_logical_target_before_commit();
 	check_transaction(false);

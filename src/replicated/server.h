@@ -26,11 +26,17 @@ typedef struct PaxosListed
 	NameData name;
 	PaxosListedState state;
 	px_node origin;
-	bool is_template;
-	int32 connection_limit;
 	uint64
 		awaited; /* a stamp of its log, up to which its definitions precede the last change of roles */
 } PaxosListed;
+
+/* Those of ALTER DATABASE. */
+typedef struct PaxosDatabaseOptions
+{
+	bool is_template;
+	int32 connection_limit;
+	bool allows_connections;
+} PaxosDatabaseOptions;
 
 /* The row of paxos.role_order (roles/order.c). */
 typedef struct PaxosEpochs
@@ -54,6 +60,9 @@ typedef enum PaxosFate
 	PAXOS_DROPPED    /* by a user */
 } PaxosFate;
 
+/* Its rows are the business of roles/decision.c. */
+#define PAXOS_DECISION_TABLE "role_decision"
+
 /* In schema paxos; a snapshot brings those that have rows.  The last is NULL. */
 extern const char *const paxos_server_tables[];
 extern bool paxos_is_server_table(const char *name);
@@ -64,12 +73,19 @@ extern char *paxos_listed_options(int64 number);
 extern PaxosFate paxos_fate_of(int64 number);
 extern PaxosEpochs paxos_epochs_read(Snapshot snapshot);
 
+/* False if the database is not listed, or is a root that has never been altered.  The second needs the lock of the root database. */
+extern bool paxos_listed_database_options(int64 number, PaxosDatabaseOptions *options);
+extern void paxos_listed_alter(int64 number, PaxosDatabaseOptions options);
+
 /* By number, or by name; NULL if it is not there. */
 extern const PaxosListed *paxos_listed(const PaxosListing *listing, int64 number, const char *name);
 
 /* From any database, what is committed in the root.  False, with an empty listing, if nobody has read that since the start. */
 extern bool paxos_listing_copy(PaxosListing *listing);
 extern bool paxos_server_is_whole(void);
+
+/* By that copy, has the further database a name that the steward has not given it yet? */
+extern bool paxos_place_is_misnamed(int cluster);
 
 /* The last FENCE that is committed in that further database, as far as it has been noted since the start. */
 extern int64 paxos_fence_of(int cluster);

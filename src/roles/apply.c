@@ -49,6 +49,8 @@
 #include "roles/bootstrap.h"
 #include "roles/catalog_write.h"
 #include "roles/change.h"
+#include "roles/database_options.h"
+#include "roles/decision.h"
 #include "roles/deparse.h"
 #include "roles/former.h"
 #include "roles/replicated.h"
@@ -81,7 +83,8 @@ lock_role(Oid role, LOCKMODE mode)
 static void
 lock_part(Oid role, PaxosRolePart part)
 {
-	paxos_lock_shared_for_apply(AuthIdRelationId, role, part, ShareUpdateExclusiveLock);
+	paxos_lock_shared_for_apply(AuthIdRelationId, role, paxos_role_lock_of(part),
+								ShareUpdateExclusiveLock);
 }
 
 static void
@@ -553,6 +556,9 @@ apply_changes(const Applying *a, const List *changes)
 			case PAXOS_ROLE_DROP:
 				drop(a, c);
 				break;
+			case PAXOS_ROLE_DECISION:
+				paxos_decision_apply(c);
+				break;
 			case PAXOS_ROLE_ATTRIBUTE:
 				if (!a->on_origin)
 					set_attribute(a, c);
@@ -571,6 +577,10 @@ apply_changes(const Applying *a, const List *changes)
 			case PAXOS_ROLE_OWNER:
 				set_privileges(a, changes, foreach_current_index(lc));
 				break;
+			case PAXOS_ROLE_OPTIONS:
+				lock_database();
+				paxos_database_options_apply(c);
+				break;
 			case PAXOS_ROLE_MEMBER:
 			case PAXOS_ROLE_STAMP:
 			case PAXOS_ROLE_PRIVILEGES:
@@ -587,7 +597,7 @@ void
 paxos_roles_apply(const PaxosDdlOp *op)
 {
 	Applying a = {.by_superuser = (op->flags & PAXOS_DDL_BY_SUPERUSER) != 0,
-				  .on_origin = !paxos_applying};
+				  .on_origin = !paxos_applying && paxos_proposed_verdict != PAXOS_VERDICT_COMPLETE};
 
 	if (paxos_database_replicated())
 		apply_changes(&a, paxos_role_changes_of(op));

@@ -14,7 +14,8 @@
  *	DEFINE				the role	its ID			"t" if a superuser replicates a local role, else "f"
  *	MEMBER				the role	a member that it has on the origin	(follows DEFINE and the attributes)
  *	RENAME				the role	its new name
- *	DROP				the role
+ *	DROP				the role	its ID, in the rest of a mixed transaction
+ *	DECISION			a verdict	the transaction	its rest	(roles/decision.c)
  *	ATTRIBUTE			the role	the attribute	its value, or NULL
  *	RESET				the role									(its memberships and settings go)
  *	REVOKE				the member	the group						(by whichever grantor)
@@ -23,6 +24,7 @@
  *	DATABASE_SETTING	the same, for this database only
  *	OWNER				the owner of the database, or NULL if it stays	(privileges on it go)
  *	PRIVILEGES			the grantee	the grantor		privileges, a space, grant options
+ *	OPTIONS				NULL		a database's number		its options	(from version 7; roles/database_options.c)
  *	STAMP				NULL		of the root		its epoch	(in the snapshot of a further database)
  *
  * For settings and RESET, a role of NULL means all roles.  For PRIVILEGES it means the owner.  In a further database, RESET
@@ -34,6 +36,7 @@ typedef enum PaxosRoleChangeKind
 	PAXOS_ROLE_MEMBER = 'M',
 	PAXOS_ROLE_RENAME = 'N',
 	PAXOS_ROLE_DROP = 'D',
+	PAXOS_ROLE_DECISION = 'X', /* from version 7 on */
 	PAXOS_ROLE_ATTRIBUTE = 'A',
 	PAXOS_ROLE_RESET = 'R',
 	PAXOS_ROLE_REVOKE = 'V',
@@ -42,6 +45,7 @@ typedef enum PaxosRoleChangeKind
 	PAXOS_ROLE_DATABASE_SETTING = 'L',
 	PAXOS_ROLE_OWNER = 'O',
 	PAXOS_ROLE_PRIVILEGES = 'P',
+	PAXOS_ROLE_OPTIONS = 'B',
 	PAXOS_ROLE_STAMP = 'W'
 } PaxosRoleChangeKind;
 

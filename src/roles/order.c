@@ -17,7 +17,8 @@
  * of all that are still under way, and they begin again.  The waits form no cycle, since each is for a command that had been
  * decided before the waiting one was sent.
  *
- * A further database that is stuck or loading must not stop the root.  The root's learner then goes on, and has *overtaken* it:
+ * The root's learner also waits for a snapshot that is being loaded, or each DROP ROLE would make that begin again.  But a further
+ * database that is stuck, or has no data, must not stop the root.  The root's learner then goes on, and has *overtaken* it:
  * that database loads a snapshot instead of applying definitions from before the fence.  A role on which it still has dependent
  * objects is disabled, and dropped when they are gone.
  *
@@ -41,10 +42,12 @@
 #include "base/places.h"
 #include "base/require.h"
 #include "base/shmem.h"
+#include "ddl/origin/propagate.h"
 #include "keyed/submit.h"
 #include "replicated/server.h"
 #include "roles/catalog_write.h"
 #include "roles/change.h"
+#include "roles/decision.h"
 #include "roles/fence.h"
 #include "roles/order.h"
 #include "roles/replicated.h"
@@ -56,6 +59,16 @@ static int64 epoch = 0;       /* of this transaction's ORDER, or of its attempt 
 static uint64 fenced_set = 0; /* a digest of the databases that it covers */
 
 /* ---- a change of roles, in the root ---- */
+
+/* CREATE DATABASE can take any time.  If its session fails, a steward abandons the database. */
+static bool
+is_on_its_way(const PaxosListed *row)
+{
+	int cluster = paxos_place_numbered(row->number);
+
+	return row->state != PAXOS_LISTED_READY ||
+		   (cluster >= 0 && pg_atomic_read_u32(&paxos_shared_of(cluster)->loading_pid) != 0);
+}
 
 /* Waits until all are ready, and this node has them. */
 static void
@@ -76,6 +89,8 @@ settled_listing(PaxosListing *listing)
 		}
 		if (missing == NULL)
 			return;
+		if (is_on_its_way(missing))
+			deadline = paxos_order_deadline();
 		if (paxos_now_us() > deadline)
 			ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
 							errmsg("cannot change the role while database \"%s\" is unavailable on "
@@ -106,6 +121,13 @@ catch_up(const void *argument)
 }
 
 void
+paxos_catch_up_in(int cluster)
+{
+	(void) paxos_errand_in(cluster, catch_up, NULL, 0);
+	AcceptInvalidationMessages();
+}
+
+void
 paxos_roles_catch_up(void)
 {
 	PaxosListing listing;
@@ -118,7 +140,7 @@ paxos_roles_catch_up(void)
 		int cluster = paxos_place_numbered(listing.rows[i].number);
 
 		if (cluster >= 0)
-			(void) paxos_errand_in(cluster, catch_up, NULL, 0);
+			paxos_catch_up_in(cluster);
 	}
 }
 
@@ -191,20 +213,30 @@ takes_away(const List *changes)
 	return false;
 }
 
+/* Does the transaction change the roles of a replicated server, and in such a way, unless 'test' is NULL? */
 static bool
-needs_order(void)
+changes_roles(bool (*test)(const List *changes))
 {
 	const PaxosCapture *set = paxos_capture_current();
 
+	/* Its statements have taken nothing (roles/taking.c), and a fence would wait for its own prepared set. */
+	if (paxos_proposed_verdict == PAXOS_VERDICT_COMMIT)
+		return false;
 	for (int i = 0; set != NULL && i < set->n_steps && paxos_cluster == PAXOS_ROOT; i++)
 	{
 		const PaxosDdlOp *op = &set->steps[i].step.ddl;
 
 		if (op->kind == PAXOS_DDL_ROLE && paxos_server_is_whole() &&
-			takes_away(paxos_role_changes_of(op)))
+			(test == NULL || test(paxos_role_changes_of(op))))
 			return true;
 	}
 	return false;
+}
+
+static bool
+needs_order(void)
+{
+	return changes_roles(takes_away);
 }
 
 static bool
@@ -220,6 +252,8 @@ is_in_order(void)
 void
 paxos_order_before_attempt(void)
 {
+	if (changes_roles(NULL))
+		paxos_ddl_note_roles();
 	while (needs_order() && !is_in_order())
 	{
 		PaxosServerOp order = {.step = PAXOS_SERVER_ORDER};
@@ -307,8 +341,13 @@ paxos_roles_drop_unneeded(void)
 		char *name;
 		char *detail;
 		char *detail_log;
+		LOCKTAG tag;
 
-		LockSharedObject(AuthIdRelationId, role, 0, AccessExclusiveLock);
+		/* A further database has a lock on every role while it loads its snapshot. */
+		SET_LOCKTAG_OBJECT(tag, InvalidOid, AuthIdRelationId, role, 0);
+		if (LockAcquire(&tag, AccessExclusiveLock, false, true) == LOCKACQUIRE_NOT_AVAIL)
+			continue;
+		AcceptInvalidationMessages();
 		name = GetUserNameFromId(role, true);
 		if (name != NULL && paxos_replicated_role(name, NULL) == NULL)
 		{

@@ -17,7 +17,7 @@
  * But a role that is going to be rejected, or to change nothing, must not keep others waiting.  It gets the locks only
  * if PostgreSQL has accepted its statement after all.
  *
- * No state.
+ * State: the last transaction that has changed roles without a step.
  */
 #include "postgres.h"
 
@@ -30,6 +30,7 @@
 #include "commands/extension.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
+#include "storage/proc.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/guc_tables.h"
@@ -39,6 +40,7 @@
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/settings.h"
+#include "base/subtransaction.h"
 #include "base/version.h"
 #include "ddl/catalog/object_name.h"
 #include "ddl/origin/members.h"
@@ -50,6 +52,7 @@
 #include "replicated/server.h"
 #include "roles/bootstrap.h"
 #include "roles/catalog_read.h"
+#include "roles/database_options.h"
 #include "roles/deparse.h"
 #include "roles/order.h"
 #include "roles/origin.h"
@@ -83,6 +86,9 @@ typedef struct Statement
 
 bool paxos_roles_delegated = false;
 bool paxos_roles_tried = false;
+bool paxos_roles_postponed = false;
+
+static LocalTransactionId uncommitted_in = InvalidLocalTransactionId;
 
 /* ---- which roles ---- */
 
@@ -126,7 +132,7 @@ lock_part(Statement *s, Oid role, PaxosRolePart part, LOCKMODE mode)
 	}
 	if (!paxos_role_is_reserved(role))
 		paxos_lock_role_name(name, part, mode);
-	LockSharedObject(AuthIdRelationId, role, part, mode);
+	LockSharedObject(AuthIdRelationId, role, paxos_role_lock_of(part), mode);
 }
 
 static void
@@ -206,8 +212,7 @@ entitle_admin_of(Statement *s, Oid group)
 static void
 notice_local(Statement *s, Oid role, const char *name)
 {
-	if (role != BOOTSTRAP_SUPERUSERID && !paxos_roles_tried &&
-		!(paxos_restoring() && paxos_role_is_reserved(role)))
+	if (!paxos_roles_tried && !(paxos_restoring() && paxos_role_is_reserved(role)))
 		paxos_refuse_one_node(CreateCommandName(s->u->pstmt->utilityStmt),
 							  psprintf("Role \"%s\" is not replicated.", name));
 	paxos_note_one_node();
@@ -596,6 +601,32 @@ rename_role(Statement *s, const RenameStmt *stmt)
 }
 
 static void
+run_caught(void *s)
+{
+	run(s);
+}
+
+/* PostgreSQL checks the privileges first.  The session has found that nothing will depend on its only role. */
+static void
+run_postponed_drop(Statement *s)
+{
+	ErrorData *error = paxos_catch_error(run_caught, s);
+
+	if (error != NULL && error->sqlerrcode != ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST)
+		ReThrowError(error);
+}
+
+static const char *
+postponed_id(const char *name)
+{
+	const PaxosReplicatedRole *role = paxos_replicated_role(name, NULL);
+
+	return paxos_roles_postponed && role != NULL && !px_number_is_open(role->id)
+			   ? psprintf(INT64_FORMAT, role->id)
+			   : NULL;
+}
+
+static void
 drop_roles(Statement *s, const DropRoleStmt *stmt)
 {
 	List *local = NIL;
@@ -603,7 +634,7 @@ drop_roles(Statement *s, const DropRoleStmt *stmt)
 	ListCell *lc;
 	ListCell *ln;
 
-	if (s->entitled)
+	if (s->entitled && !paxos_roles_postponed)
 		paxos_roles_catch_up();
 	foreach (lc, roles_of(stmt->roles))
 	{
@@ -617,14 +648,18 @@ drop_roles(Statement *s, const DropRoleStmt *stmt)
 		char *name = GetUserNameFromId(lfirst_oid(lc), false);
 
 		if (is_replicated(s, lfirst_oid(lc)))
-			s->d.changes = paxos_role_change_add(s->d.changes, PAXOS_ROLE_DROP, name, NULL, NULL);
+			s->d.changes = paxos_role_change_add(s->d.changes, PAXOS_ROLE_DROP, name,
+												 postponed_id(name), NULL);
 		else
 		{
 			local = lappend_oid(local, lfirst_oid(lc));
 			names = lappend(names, name);
 		}
 	}
-	run(s);
+	if (paxos_roles_postponed)
+		run_postponed_drop(s);
+	else
+		run(s);
 	foreach (lc, s->d.changes)
 		ask_for_dependents(((PaxosRoleChange *) lfirst(lc))->role);
 	forboth (lc, local, ln, names)
@@ -784,6 +819,23 @@ alter_owned(Statement *s, const List *specs, const RoleSpec *new_owner)
 	}
 }
 
+/* The lock is the root's, whichever database the statement names. */
+static void
+alter_options(Statement *s, const AlterDatabaseStmt *stmt)
+{
+	Oid database = get_database_oid(stmt->dbname, false);
+
+	if (PaxosOwnsDatabase(database, GetUserId()))
+		lock_database();
+	run(s);
+	lock_database();
+	paxos_database_options_require_version();
+	paxos_ddl_ask(
+		"SELECT 'the extension has not been updated there' WHERE to_regclass($4::text) IS NULL",
+		"paxos.database_option", "Run ALTER EXTENSION paxos_ext UPDATE on that node.");
+	s->d.changes = paxos_database_options_describe(database);
+}
+
 /* ---- commands ---- */
 
 /* Other changes are applied together with those before them. */
@@ -858,6 +910,8 @@ paxos_is_role_statement(Node *parse, Oid database)
 		case T_AlterRoleSetStmt:
 			return ((AlterRoleSetStmt *) parse)->database == NULL ||
 				   is_database(((AlterRoleSetStmt *) parse)->database, database);
+		case T_AlterDatabaseStmt:
+			return paxos_alters_database_options((AlterDatabaseStmt *) parse);
 		case T_AlterDatabaseSetStmt:
 			return is_database(((AlterDatabaseSetStmt *) parse)->dbname, database);
 		case T_AlterOwnerStmt:
@@ -920,6 +974,9 @@ execute(Statement *s, Node *parse)
 						   stmt->setstmt);
 			break;
 		}
+		case T_AlterDatabaseStmt:
+			alter_options(s, (AlterDatabaseStmt *) parse);
+			break;
 		case T_AlterDatabaseSetStmt:
 			alter_settings(s, NULL, MyDatabaseId, ((AlterDatabaseSetStmt *) parse)->setstmt);
 			break;
@@ -987,6 +1044,47 @@ paxos_role_statement(PaxosUtility *u)
 
 /* ---- later DDL of the transaction ---- */
 
+void
+paxos_note_uncommitted_roles(void)
+{
+	uncommitted_in = PaxosMyTransaction();
+}
+
+static bool
+uses_role(const char *sql, Oid owner, Oid role)
+{
+	const char *name = GetUserNameFromId(role, true);
+
+	return name != NULL &&
+		   (is_member_of_role_nosuper(owner, role) || paxos_mentions_role(sql, name));
+}
+
+static bool
+is_uncommitted(HeapTuple row)
+{
+	return TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(row->t_data));
+}
+
+static bool
+uses_uncommitted_row(const char *sql, Oid owner)
+{
+	ListCell *lc;
+
+	foreach (lc, paxos_scan_all(AuthIdRelationId, NULL))
+	{
+		if (is_uncommitted(lfirst(lc)) &&
+			uses_role(sql, owner, ((Form_pg_authid) lfirst_form(lc))->oid))
+			return true;
+	}
+	foreach (lc, paxos_scan_all(AuthMemRelationId, NULL))
+	{
+		if (is_uncommitted(lfirst(lc)) &&
+			uses_role(sql, owner, ((Form_pg_auth_members) lfirst_form(lc))->member))
+			return true;
+	}
+	return false;
+}
+
 static bool
 is_needed(const PaxosRoleChange *change, const char *sql, Oid owner)
 {
@@ -1001,8 +1099,7 @@ is_needed(const PaxosRoleChange *change, const char *sql, Oid owner)
 		case PAXOS_ROLE_RENAME:
 		case PAXOS_ROLE_GRANT:
 			role = get_role_oid(name, true);
-			return OidIsValid(role) &&
-				   (is_member_of_role_nosuper(owner, role) || paxos_mentions_role(sql, name));
+			return OidIsValid(role) && uses_role(sql, owner, role);
 		default:
 			return false;
 	}
@@ -1014,6 +1111,10 @@ paxos_needs_uncommitted_role(const char *sql, const char *owner)
 	const PaxosCapture *set = paxos_capture_current();
 	Oid role = owner != NULL ? get_role_oid(owner, true) : InvalidOid;
 
+	if (!OidIsValid(role))
+		role = BOOTSTRAP_SUPERUSERID;
+	if (uncommitted_in == PaxosMyTransaction() && uses_uncommitted_row(sql, role))
+		return true;
 	for (int i = 0; set != NULL && i < set->n_steps; i++)
 	{
 		const PaxosDdlOp *op = &set->steps[i].step.ddl;
@@ -1021,7 +1122,7 @@ paxos_needs_uncommitted_role(const char *sql, const char *owner)
 
 		foreach (lc, op->kind == PAXOS_DDL_ROLE ? paxos_role_changes_of(op) : NIL)
 		{
-			if (is_needed(lfirst(lc), sql, OidIsValid(role) ? role : BOOTSTRAP_SUPERUSERID))
+			if (is_needed(lfirst(lc), sql, role))
 				return true;
 		}
 	}

@@ -37,7 +37,6 @@ $n2->fails('CREATE DATABASE old', '42P04', qr/local database of that node/, 'a n
 $n1->fails('CREATE DATABASE x', '42501', qr/permission denied/, 'a role without CREATEDB', user => 'other');
 $n1->fails('CREATE DATABASE x ENCODING nonsense', '42704', qr/encoding/, 'a bad option');
 $n1->fails('BEGIN; CREATE DATABASE x', '25001', qr/transaction block/, 'a transaction block');
-$n1->fails('CREATE DATABASE x ALLOW_CONNECTIONS false', '0A000', qr/ALLOW_CONNECTIONS/, 'a database that nodes could not connect to');
 is(all_databases(), 'old shop,shop,shop', 'none of these leaves anything');
 $n2->sql('SET paxos.ddl = tables; CREATE DATABASE mine');
 is(all_databases(), 'old shop,mine shop,shop', 'with paxos.ddl = tables it stays local');
@@ -54,7 +53,7 @@ $n1->sql(q{COMMENT ON DATABASE shop IS 'ours'});
 is($n3->sql_after_barrier(q{SELECT has_parameter_privilege('other', 'log_duration', 'SET')}), 't', 'the root carries privileges on parameters');
 is($n3->sql_after_barrier(q{SELECT shobj_description(oid, 'pg_database') FROM pg_database WHERE datname = 'shop'}, @shop), 'ours', 'a database carries its comment');
 $n1->sql('DROP OWNED BY other');
-$n1->fails($_, '0A000', qr/not supported/, $_) for 'ALTER DATABASE shop RENAME TO x', 'ALTER DATABASE shop SET TABLESPACE pg_default', 'SET paxos.ddl = tables; DROP DATABASE shop';
+$n1->fails($_, '0A000', qr/not supported/, $_) for 'ALTER DATABASE shop SET TABLESPACE pg_default', 'SET paxos.ddl = tables; DROP DATABASE shop';
 $n1->fails("DROP DATABASE $root", '2BP01', qr/replicated through/, 'the root stays', database => 'shop');
 $n1->fails('SELECT paxos_unreplicate_database()', '55000', qr/replicated server/, 'and stays replicated');
 $n1->fails(q{SELECT paxos_remove_member('node3')}, '55000', qr/Call it in database/, 'members are changed in the root', database => 'shop');
@@ -73,7 +72,7 @@ my $other_steward = steward_of($n3);
 PaxosCluster::stand_still($steward, $other_steward);
 my $converting = $n1->start_sql(q{SELECT paxos_add_database('old')}, name => 'converting');
 $n1->poll_sql(q{SELECT state = 'converting' AND applied > 1 FROM paxos.databases WHERE name = 'old'});
-like($n1->try('SELECT', database => 'old')->{err}, qr/being created or dropped/, 'nobody gets in meanwhile');
+like($n1->try('SELECT', database => 'old')->{err}, qr/being created, renamed or dropped/, 'nobody gets in meanwhile');
 $n1->sql(q{SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE application_name = 'converting'});
 is($n1->finish_sql($converting)->{sqlstate}, '57014', 'a conversion is canceled');
 kill 'CONT', $steward, $other_steward;
@@ -113,7 +112,7 @@ is(scalar(() = glob($n2->datadir . '/paxos_ext.node.*')), 1, 'their files are go
 
 # ---- a namesake on a member that was down ----
 $n3->sql('SET paxos.ddl = tables; CREATE DATABASE clash');
-$n3->sql('CREATE TABLE precious AS SELECT 1 AS v', database => 'clash');
+$n3->sql('SET paxos.ddl = tables; CREATE TABLE precious AS SELECT 1 AS v', database => 'clash');
 $n3->stop;
 $c->await_leader;
 await_databases('old', $n1, $n2);
