@@ -93,14 +93,14 @@ begin(void)
 }
 
 /* Large objects name roles, too, so the stamp is also needed without DDL. */
-void
+bool
 paxos_mixed_finish(int64 id, bool commits)
 {
 	const PaxosPrepared *entry = paxos_prepared_find(gid_of(id));
 	uint64 after = commits ? paxos_stamp_of_roles() : 0;
 
 	if (entry == NULL)
-		return;
+		return false;
 	if (commits && after == 0)
 		ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
 						errmsg("the roles of this node are not up to date")));
@@ -109,12 +109,13 @@ paxos_mixed_finish(int64 id, bool commits)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 						errmsg("the write set of a transaction could not be applied"),
 						errhint("The server log has the error.")));
+	return true;
 }
 
 static void
 finish(void *of)
 {
-	paxos_mixed_finish(((const PaxosMixedId *) of)->id, true);
+	(void) paxos_mixed_finish(((const PaxosMixedId *) of)->id, true);
 }
 
 static void

@@ -19,7 +19,7 @@ extern bool paxos_mixed_has_session(int64 id);
 /* The transaction of a hidden prepared set. */
 extern int64 paxos_mixed_id_of(const char *gid);
 
-/* In its database: commits or rolls back the set, unless that has been done.  This node has applied it afterwards. */
-extern void paxos_mixed_finish(int64 id, bool commits);
+/* In its database: commits or rolls back the set, which this node has applied afterwards.  False if it was not there. */
+extern bool paxos_mixed_finish(int64 id, bool commits);
 
 #endif /* PAXOS_ROLES_MIXED_H */

@@ -126,14 +126,14 @@ is_due(Orphan *o)
 			(origin == paxos_shared->node_id && !paxos_mixed_has_session(o->of.id)));
 }
 
+/* Returns NULL if the set has gone already. */
 static char *
 finish(const void *argument)
 {
 	const Finish *f = argument;
 
 	paxos_prepared_catch_up();
-	paxos_mixed_finish(f->id, f->commits);
-	return NULL;
+	return paxos_mixed_finish(f->id, f->commits) ? "found" : NULL;
 }
 
 static void
@@ -142,16 +142,21 @@ resolve(void *arg)
 	PaxosMixedId of = *(const PaxosMixedId *) arg;
 	Finish f = {of.id, paxos_delegate_verdict(PAXOS_DELEGATE_ABORT, of, NIL, NIL, WORKER_MS)};
 	int cluster = paxos_place_numbered(of.database);
+	bool found = false;
 
 	if (paxos_fate_of(of.database) == PAXOS_NOT_GONE)
 	{
 		if (!paxos_has_data_of(cluster))
 			ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
 							errmsg("its database is unavailable on this node")));
-		(void) paxos_errand_in(cluster, finish, &f, sizeof(f));
+		found = paxos_errand_in(cluster, finish, &f, sizeof(f)) != NULL;
 	}
 	if (f.commits)
 		(void) paxos_delegate_verdict(PAXOS_DELEGATE_COMPLETE, of, NIL, NIL, WORKER_MS);
+
+	/* A node that was behind can abort a transaction that is complete and forgotten.  That has no effect. */
+	if (!found && !f.commits)
+		return;
 	ereport(LOG, (errmsg("paxos steward: a transaction of node %d that changes roles was %s",
 						 PaxosMixedOrigin(of.id), f.commits ? "completed" : "rolled back")));
 }

@@ -61,6 +61,6 @@ is($n1->sql(q{SELECT to_regrole('old3')}), 'old3', 'the set is finished, and the
 $n1->sql(q{ROLLBACK PREPARED 'blocker'}, @e);
 ends_as(3, 'ttt', 'killed then: all');
 
-is(join(',', map { $_->sql('SELECT count(*) FROM paxos.role_decision') } $c->nodes), '1,1,1', 'only the abort is remembered');
+is(join(',', map { $_->sql('SELECT bool_or(committed) FROM paxos.role_decision') } $c->nodes), 'f,f,f', 'only aborts are remembered');
 
 done_testing();
