@@ -28,6 +28,7 @@
 #include "base/compat.h"
 #include "base/errand.h"
 #include "base/error.h"
+#include "base/hold_off.h"
 #include "base/places.h"
 #include "base/settings.h"
 #include "base/shmem.h"
@@ -149,6 +150,8 @@ paxos_errand_main(Datum arg)
 	paxos_cluster_use(request->cluster);
 	pqsignal(SIGTERM, die);
 	BackgroundWorkerUnblockSignals();
+	if (request->cluster >= 0)
+		paxos_wait_while_copied(request->cluster);
 	BackgroundWorkerInitializeConnectionByOid(request->database, InvalidOid,
 											  BGWORKER_BYPASS_ALLOWCONN);
 	paxos_worker_secure();

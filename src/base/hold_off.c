@@ -130,15 +130,20 @@ end_peers(int cluster)
 }
 
 int
-paxos_count_other_clients(Oid database)
+paxos_count_other_users(int cluster, Oid database)
 {
+	const volatile PaxosShared *shared = paxos_shared_of(cluster);
 	int n = 0;
 
-	for (int i = 0; i < MaxConnections; i++)
+	for (int i = 0; i < MaxBackends; i++)
 	{
 		const PGPROC *proc = GetPGProcByNumber(i);
 		int pid = proc->pid;
 
+		if (i == shared->proposer_procno || i == shared->learner_procno ||
+			i == shared->keeper_procno || i == shared->notifier_procno ||
+			i == shared->steward_procno || (proc->statusFlags & PROC_IS_AUTOVACUUM) != 0)
+			continue;
 		n += proc->databaseId == database && pid != MyProcPid && pid != peer_pids[i] &&
 			 BackendPidGetProc(pid) == proc;
 	}
@@ -272,6 +277,13 @@ paxos_hold_off_join(int cluster, px_usec as_of)
 	held_off = is_sharing ? cluster : -1;
 	LWLockRelease(identity_lock);
 	return is_sharing;
+}
+
+void
+paxos_wait_while_copied(int cluster)
+{
+	while (*(volatile int *) &sharings[cluster].sessions > 0)
+		PAXOS_SLEEP(5L, "PaxosHeldOff");
 }
 
 void

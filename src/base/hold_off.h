@@ -28,8 +28,11 @@ extern void paxos_workers_hold_off(int cluster, bool hold);
 extern void paxos_hold_off_share(int cluster, px_usec as_of);
 extern bool paxos_hold_off_join(int cluster, px_usec as_of);
 
-/* The sessions in that database that no hold-off ends. */
-extern int paxos_count_other_clients(Oid database);
+/* For a process that would need the workers of a template, before it connects there. */
+extern void paxos_wait_while_copied(int cluster);
+
+/* The processes in the cluster's database that neither a hold-off nor PostgreSQL would end. */
+extern int paxos_count_other_users(int cluster, Oid database);
 
 /* As paxos_workers_hold_off() until the end of the transaction, whichever way it ends. */
 extern void paxos_hold_off_until_end(void);

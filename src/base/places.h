@@ -20,6 +20,13 @@ typedef struct PaxosDatabasePlace
 	bool ready;    /* the root's log has said so */
 } PaxosDatabasePlace;
 
+/* Do the nodes of the database with this number have the ids that they have in the root?  Those of version 1.4 have their own. */
+static inline bool
+paxos_has_root_ids(int64 number)
+{
+	return number % 2 == 0;
+}
+
 /* In the postmaster, when the settings are known. */
 extern void paxos_places_count(void);
 extern void paxos_places_shmem_request(void);

@@ -20,6 +20,7 @@
 #include "executor/executor.h"
 #include "funcapi.h"
 #include "miscadmin.h"
+#include "storage/proc.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/timestamp.h"
@@ -177,6 +178,7 @@ list_there(const void *argument)
 	ListCell *lc;
 
 	(void) paxos_caught_up_in_time(paxos_now_us() + ((px_usec) paxos_election_timeout_ms * 1000));
+	LockTimeout = paxos_election_timeout_ms; /* a snapshot can have begun meanwhile */
 	initStringInfo(&hex);
 	foreach (lc, prepared_here())
 	{
@@ -208,14 +210,15 @@ ask(void *arg)
 	}
 }
 
-/* Returns false if the database is coming or going, or no worker is free. */
+/* Returns false if the database is coming, going or being loaded, or no worker is free. */
 static bool
 has_answered(Asking *asking)
 {
 	ErrorData *error;
 
 	if (paxos_witness || RecoveryInProgress() || IsInParallelMode() ||
-		!paxos_has_data_of(asking->cluster))
+		!paxos_has_data_of(asking->cluster) ||
+		pg_atomic_read_u32(&paxos_shared_of(asking->cluster)->loading_pid) != 0)
 		return false;
 	error = paxos_catch_error(ask, asking);
 	if (error != NULL && error->sqlerrcode == ERRCODE_QUERY_CANCELED)

@@ -21,7 +21,6 @@
 #include "base/error.h"
 #include "base/places.h"
 #include "base/shmem.h"
-#include "base/version.h"
 #include "replicated/server.h"
 #include "roles/catalog_write.h"
 #include "roles/database_options.h"
@@ -77,15 +76,6 @@ paxos_alters_database_options(const AlterDatabaseStmt *stmt)
 	return paxos_server_is_whole() && paxos_cluster_find(stmt->dbname) >= 0 &&
 		   stmt->options != NIL &&
 		   strcmp(linitial_node(DefElem, stmt->options)->defname, "tablespace") != 0;
-}
-
-void
-paxos_database_options_require_version(void)
-{
-	if (!paxos_version_reached(PAXOS_VERSION_1_5))
-		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("cannot alter a database until all members run version 1.5"),
-						errhint("Finish the upgrade of paxos_ext.")));
 }
 
 List *

@@ -12,9 +12,6 @@
 /* Does the statement set options of a database of a replicated server? */
 extern bool paxos_alters_database_options(const AlterDatabaseStmt *stmt);
 
-/* 0A000 until all members run 1.5. */
-extern void paxos_database_options_require_version(void);
-
 /* The rest is called in the root.  This returns the change that gives other nodes the options of that database. */
 extern List *paxos_database_options_describe(Oid database);
 

@@ -41,6 +41,7 @@
 #include "base/clusters.h"
 #include "base/compat.h"
 #include "base/error.h"
+#include "base/hold_off.h"
 #include "base/settings.h"
 #include "base/sleep.h"
 #include "ddl/origin/propagate.h"
@@ -290,6 +291,7 @@ paxos_delegate_main(Datum arg)
 	paxos_cluster_use(request->cluster);
 	pqsignal(SIGTERM, die);
 	BackgroundWorkerUnblockSignals();
+	paxos_wait_while_copied(request->cluster);
 	BackgroundWorkerInitializeConnection(paxos_database, NULL, BGWORKER_BYPASS_ALLOWCONN);
 
 	SetCurrentStatementStartTimestamp();

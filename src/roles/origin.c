@@ -58,6 +58,7 @@
 #include "roles/origin.h"
 #include "roles/owned.h"
 #include "roles/replicated.h"
+#include "roles/updated.h"
 #include "table_locks/object_lock.h"
 #include "writeset/capture.h"
 
@@ -829,10 +830,7 @@ alter_options(Statement *s, const AlterDatabaseStmt *stmt)
 		lock_database();
 	run(s);
 	lock_database();
-	paxos_database_options_require_version();
-	paxos_ddl_ask(
-		"SELECT 'the extension has not been updated there' WHERE to_regclass($4::text) IS NULL",
-		"paxos.database_option", "Run ALTER EXTENSION paxos_ext UPDATE on that node.");
+	paxos_root_require_updated();
 	s->d.changes = paxos_database_options_describe(database);
 }
 

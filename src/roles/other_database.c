@@ -44,7 +44,6 @@
 #include "base/shmem.h"
 #include "base/stand_aside.h"
 #include "base/subtransaction.h"
-#include "base/version.h"
 #include "privileges/built_in.h"
 #include "replicated/closed.h"
 #include "replicated/database.h"
@@ -57,6 +56,7 @@
 #include "roles/other_database.h"
 #include "roles/taking.h"
 #include "roles/undo.h"
+#include "roles/updated.h"
 #include "session/late_cancel.h"
 #include "writeset/alone.h"
 #include "writeset/capture.h"
@@ -353,8 +353,8 @@ first_unmixable(const Transaction *t, const List *statements, const char **reaso
 			continue;
 		if (s->home != PAXOS_ROOT || !PaxosIsFurther(paxos_cluster) || !is_here(paxos_cluster))
 			return s;
-		if (!paxos_version_reached(PAXOS_VERSION_1_5))
-			*reason = "Not all members run version 1.5 of paxos_ext.";
+		if (!paxos_root_is_updated())
+			*reason = "Not all members have been updated to version 1.5 of paxos_ext.";
 		else if (s->renames)
 			*reason = "It renames a role.";
 		else if (t->listens)

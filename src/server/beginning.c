@@ -76,6 +76,15 @@ typedef struct First
 
 /* ---- on a member ---- */
 
+/* A server that is a copy of another has that member's id, which stays. */
+static bool
+is_clone(px_node node, px_node former)
+{
+	px_config root = paxos_standing_in(PAXOS_ROOT).config;
+
+	return px_config_find(&root, node) >= 0 && px_config_find(&root, former) >= 0;
+}
+
 static bool
 admits(int node, int former)
 {
@@ -83,7 +92,7 @@ admits(int node, int former)
 
 	return s.membership == PAXOS_MEMBER && s.applied > 0 && node == (px_node) node &&
 		   px_config_find(&s.config, (px_node) node) >= 0 &&
-		   px_config_find(&s.config, (px_node) former) < 0;
+		   (px_config_find(&s.config, (px_node) former) < 0 || is_clone((px_node) node, (px_node) former));
 }
 
 /*

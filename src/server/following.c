@@ -128,6 +128,49 @@ with_present_voters(const PaxosMemberList *before, const PaxosMemberList *wanted
 	return step;
 }
 
+/* As the root had them while its new voters were joining. */
+static PaxosMemberList *
+without_new_voters(const PaxosMemberList *before, const PaxosMemberList *wanted)
+{
+	PaxosMemberList *step = palloc(sizeof(PaxosMemberList));
+	bool has_voter = false;
+
+	*step = *wanted;
+	for (PaxosMember *m = step->m; m < step->m + step->n; m++)
+	{
+		m->joining |= m->voter && !votes(before, m->node);
+		m->voter &= !m->joining;
+		has_voter |= m->voter;
+	}
+	return has_voter ? step : NULL;
+}
+
+static bool
+has_rejoined_server(const PaxosMemberList *before, const PaxosMemberList *wanted)
+{
+	for (const PaxosMember *old = before->m; old < before->m + before->n; old++)
+	{
+		for (int i = 0; i < wanted->n && find(wanted, old->node) == NULL; i++)
+		{
+			if (strcmp(wanted->m[i].name, old->name) == 0 ||
+				strcmp(wanted->m[i].conninfo, old->conninfo) == 0)
+				return true;
+		}
+	}
+	return false;
+}
+
+/* A server that has rejoined loads no tables while its former id is a member, so that id goes first if it can. */
+static PaxosMemberList *
+step_towards(const PaxosMemberList *before, const PaxosMemberList *wanted)
+{
+	PaxosMemberList *step = without_new_voters(before, wanted);
+
+	return step != NULL && has_rejoined_server(before, wanted) && can_take_over(step)
+			   ? step
+			   : with_present_voters(before, wanted);
+}
+
 bool
 paxos_follow_root(const PaxosMemberList *before, const PaxosRootView *root)
 {
@@ -144,7 +187,7 @@ paxos_follow_root(const PaxosMemberList *before, const PaxosRootView *root)
 	if (are_same(wanted, before))
 		return false;
 	if (!can_take_over(wanted))
-		wanted = with_present_voters(before, wanted);
+		wanted = step_towards(before, wanted);
 	if (are_same(wanted, before))
 		ereport(ERROR,
 				(errcode(ERRCODE_CANNOT_CONNECT_NOW),

@@ -7,13 +7,6 @@
 
 #include "server/further.h"
 
-/* Do the nodes of the database with this number have the ids that they have in the root?  Those of version 1.4 have their own. */
-static inline bool
-paxos_has_root_ids(int64 number)
-{
-	return number % 2 == 0;
-}
-
 /* The number of a new database. */
 extern int64 paxos_founding_number(const PaxosRootView *root);
 

@@ -23,6 +23,7 @@
 #include "keyed/submit.h"
 #include "net/connection.h"
 #include "roles/database_options.h"
+#include "roles/updated.h"
 #include "server/root.h"
 #include "server/standing.h"
 #include "session/wait.h"
@@ -207,7 +208,7 @@ list(const void *argument)
 	int voters;
 
 	if (is_closed)
-		paxos_database_options_require_version();
+		paxos_root_require_updated();
 	op.is_template = paxos_server_query("SELECT datistemplate FROM pg_database WHERE oid = $1::oid",
 										1, params)[0] == 't';
 	op.connection_limit = atoi(
@@ -291,7 +292,7 @@ change(const void *argument)
 	op.name = NameStr(c->name);
 	if (op.step == PAXOS_SERVER_RENAME)
 	{
-		paxos_database_options_require_version();
+		paxos_root_require_updated();
 		(void) paxos_root_require_room(0, op.name, false, &voters); /* for a local namesake */
 	}
 	if (op.step != PAXOS_SERVER_READY)

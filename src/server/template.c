@@ -72,21 +72,22 @@ may_copy(Oid template)
 
 /* With PostgreSQL's own lock for a copy, no client can come any more. */
 static bool
-lock_if_unused(Oid template)
+lock_if_unused(int cluster, Oid template)
 {
 	LockSharedObject(DatabaseRelationId, template, 0, ShareLock);
-	if (paxos_count_other_clients(template) == 0)
+	if (paxos_count_other_users(cluster, template) == 0)
 		return true;
 	UnlockSharedObject(DatabaseRelationId, template, 0, ShareLock);
 	return false;
 }
 
 static void
-await_no_clients(Oid template, const char *name, px_usec deadline)
+await_no_clients(int cluster, Oid template, const char *name)
 {
+	px_usec deadline = paxos_now_us() + SESSIONS_US;
 	int n;
 
-	while ((n = paxos_count_other_clients(template)) > 0)
+	while ((n = paxos_count_other_users(cluster, template)) > 0)
 	{
 		if (paxos_now_us() > deadline)
 			ereport(ERROR,
@@ -103,7 +104,6 @@ paxos_template_hold(const char *name, px_usec began)
 {
 	Oid template = get_database_oid(name, true);
 	int cluster = paxos_cluster_find(name);
-	px_usec deadline = paxos_now_us() + SESSIONS_US;
 
 	if (cluster < 0 || !OidIsValid(template))
 		return -1;
@@ -124,9 +124,9 @@ paxos_template_hold(const char *name, px_usec began)
 			PAXOS_SLEEP(LOOK_MS, "PaxosDatabase");
 			continue;
 		}
-		await_no_clients(template, name, deadline);
+		await_no_clients(cluster, template, name);
 		(void) paxos_errand_in(cluster, catch_up, NULL, 0);
-		if (lock_if_unused(template))
+		if (lock_if_unused(cluster, template))
 		{
 			paxos_hold_off_share(cluster, as_of);
 			break;

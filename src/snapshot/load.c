@@ -368,23 +368,30 @@ store_state(const PaxosSourceState *state)
 	paxos_own_row_update("replicated", columns);
 }
 
-/* Rows for a table that stays, in a heap that will take its place. */
-static void
-load_heap(PaxosSourcePart *part)
+static Oid
+own_table_of(const PaxosSourcePart *part)
 {
 	Oid relid = part->table_id != 0
 					? paxos_table_relid(part->table_id)
 					: get_relname_relid(part->name, get_namespace_oid(part->schema, false));
-	Relation rel;
-	Oid am;
-	Oid tablespace;
-	char persistence;
 
 	if (!OidIsValid(relid))
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 						errmsg("table %s.%s is missing on this node", part->schema, part->name),
 						errhint("Execute ALTER EXTENSION paxos_ext UPDATE here, too.")));
-	rel = table_open(relid, AccessShareLock);
+	return relid;
+}
+
+/* Rows for a table that stays, in a heap that will take its place. */
+static void
+load_heap(PaxosSourcePart *part)
+{
+	Oid relid = own_table_of(part);
+	Relation rel = table_open(relid, AccessShareLock);
+	Oid am;
+	Oid tablespace;
+	char persistence;
+
 	am = rel->rd_rel->relam;
 	tablespace = rel->rd_rel->reltablespace;
 	persistence = rel->rd_rel->relpersistence;
@@ -1023,7 +1030,7 @@ load(const PaxosMember *from, PaxosSourceState *state, MemoryContext cxt)
 		else if (strcmp(part->name, PAXOS_DATABASE_TABLE) == 0)
 			paxos_source_copy_rows(paxos_database_table(), part, false);
 		else if (paxos_is_server_table(part->name))
-			paxos_source_copy_rows(paxos_internal_relid(part->name), part, false);
+			paxos_source_copy_rows(own_table_of(part), part, false);
 		else if (strcmp(part->name, PAXOS_LARGE_OBJECT_TABLE) == 0)
 		{
 			if (!paxos_witness)

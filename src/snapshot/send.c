@@ -423,7 +423,7 @@ paxos_sql_snapshot_open(PG_FUNCTION_ARGS)
 	{
 		Oid relid = paxos_internal_relid(paxos_server_tables[i]);
 
-		if (has_rows(relid))
+		if (OidIsValid(relid) && has_rows(relid)) /* the script of 1.4 lacks some */
 			(void) add_part(0, relid);
 	}
 	(void) add_part(0, paxos_internal_relid("configuration"));

@@ -41,12 +41,14 @@
 #include "acceptor/node.h"
 #include "analyze/queue.h"
 #include "base/compat.h"
+#include "base/places.h"
 #include "base/settings.h"
 #include "base/shmem.h"
 #include "base/sql_function.h"
 #include "base/version.h"
 #include "convert/snapshot_log.h"
 #include "net/connection.h"
+#include "replicated/server.h"
 #include "snapshot/progress.h"
 #include "snapshot/rows.h"
 #include "snapshot/source.h"
@@ -420,6 +422,22 @@ paxos_source_read_pieces(const PaxosSourcePart *part, void (*load)(const char *b
  * ---- whom to ask ----
  */
 
+/* While a further database is being founded, no other member is worth asking.  Otherwise 0. */
+static px_node
+founder_of_new_database(void)
+{
+	PaxosDatabasePlace place;
+	PaxosListing listing;
+	const PaxosListed *row;
+
+	if (!paxos_place_get(paxos_cluster, &place) || !paxos_listing_copy(&listing))
+		return 0;
+	row = paxos_listed(&listing, place.number, NULL);
+	return row != NULL && row->state != PAXOS_LISTED_READY && paxos_has_root_ids(place.number)
+			   ? row->origin
+			   : 0;
+}
+
 /* Followers first, another one at each attempt; the leader, which has most to do, last. */
 List *
 paxos_source_members(MemoryContext where)
@@ -427,6 +445,7 @@ paxos_source_members(MemoryContext where)
 	List *result = NIL;
 	List *members;
 	px_node self = paxos_shared->node_id;
+	px_node founder = founder_of_new_database();
 	px_node leader;
 	int n;
 
@@ -450,7 +469,7 @@ paxos_source_members(MemoryContext where)
 			PaxosMember *copy;
 
 			if (m->node == self || (m->node == leader) != (pass == 1) ||
-				paxos_failure_suspects(m->node))
+				(founder != 0 && m->node != founder) || paxos_failure_suspects(m->node))
 				continue;
 			old = MemoryContextSwitchTo(where);
 			copy = palloc(sizeof(PaxosMember));

@@ -76,6 +76,15 @@ $n1->sql('CREATE TABLE of_root (id serial PRIMARY KEY); INSERT INTO of_root DEFA
 $n2->sql("CREATE DATABASE copy TEMPLATE $c->{database}");
 is($n3->sql('INSERT INTO of_root DEFAULT VALUES RETURNING id, (SELECT count(*) FROM paxos.server_database)', database => 'copy'), '2|0', 'the root can be copied');
 
+# With a member down, each statement about a database or role also writes to the template's log.
+$n1->sql('DROP DATABASE copy');
+$n3->stop;
+await_in($n1, 'pattern', 'SELECT true FROM here LIMIT 1');
+@copying = map { $n1->start_sql(join '', ("CREATE DATABASE copy$_ TEMPLATE pattern; ALTER DATABASE copy$_ CONNECTION LIMIT 5; DROP DATABASE copy$_;") x 2) } 1 .. 3;
+is(join('', map { $n1->finish_sql($_)->{err} } @copying), '', 'test runners copy and drop while a member is down');
+$n3->start;
+await_databases('pattern', $c->nodes);
+
 # ---- an owner who is no superuser restores a dump ----
 $n1->sql('CREATE ROLE wiki LOGIN CREATEDB');
 $n1->sql('CREATE DATABASE wiki; CREATE DATABASE restored', user => 'wiki');

@@ -44,4 +44,27 @@ await_databases('d', $c->nodes);
 $n3->stop;
 is($n1->try('CREATE DATABASE e')->{err}, '', 'but not the witness');
 
+# ---- a rejoin, of which the stewards see only the end ----
+$n3->start;
+$n2->stop;
+my $data = $n2->datadir;
+system("cp -a '$data' '$data.copy' && rm -r '$data' && mv '$data.copy' '$data'") == 0 or BAIL_OUT("could not copy $data");
+$n2->start;
+$n2->poll_sql('SET paxos.read_consistency = local; SELECT state FROM paxos.status', 'fenced');
+my @stewards = map { steward_of($_) } $n1, $n3;
+PaxosCluster::stand_still(@stewards);
+$n2->sql('CALL paxos_rejoin()');
+$n1->poll_sql($voters, '1 5 6');
+kill 'CONT', @stewards;
+await_in($n2, 'd', $voters, '1 5 6');
+pass('the former id of a server that has rejoined does not keep it out');
+
+# ---- a clone ----
+my $clone = $n1->copy('clone', sub { $n1->run('base backup', 'pg_basebackup', '-c', 'fast', '--no-sync', '-D', $_[0]->datadir, '-d', $n1->conninfo) });
+$clone->start;
+$clone->poll_sql('SET paxos.read_consistency = local; SELECT state FROM paxos.status', 'fenced');
+$clone->sql("CALL paxos_rejoin('" . $clone->member_conninfo . "')");
+await_in($clone, 'd', 'SELECT count(*) FROM t', 2);
+pass('a clone joins beside its original');
+
 done_testing();

@@ -70,4 +70,9 @@ $n2->poll_sql('SELECT count(*) FROM paxos.databases WHERE usable AND voter', 4);
 await_in($n2, 'old', 'SELECT count(*), node_id FROM t, paxos.status GROUP BY 2', "$rows|4");
 pass('a rejoin covers databases of both kinds');
 
+# ---- the new script on one node only ----
+$n1->sql('ALTER EXTENSION paxos_ext UPDATE');
+$n1->fails('BEGIN; CREATE ROLE early; UPDATE t SET n = 1; COMMIT', '0A000', qr/Not all members/, 'a mixed transaction waits for the script on all nodes', @old);
+$n1->fails('ALTER DATABASE old CONNECTION LIMIT 9', '0A000', qr/all members/, 'and so do options');
+
 done_testing();
