@@ -52,6 +52,7 @@
 #include "executor/spi.h"
 #include "miscadmin.h"
 #include "parser/parser.h"
+#include "storage/bufmgr.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
@@ -402,6 +403,17 @@ load_heap(PaxosSourcePart *part)
 		paxos_source_copy_rows(part->relid, part, true);
 }
 
+static bool
+has_no_pages(Oid relid)
+{
+	Relation rel = table_open(relid, NoLock);
+	bool is_empty = RelationGetNumberOfBlocks(rel) == 0;
+
+	table_close(rel, NoLock);
+	return is_empty;
+}
+
+/* Most of these tables are empty in a new database, and a swap would build their indexes again. */
 static void
 swap_heap(PaxosSourcePart *part)
 {
@@ -409,8 +421,12 @@ swap_heap(PaxosSourcePart *part)
 
 	(void) paxos_lock_for_apply(relid, AccessExclusiveLock);
 	LockRelationOid(part->relid, AccessExclusiveLock);
-	finish_heap_swap(relid, part->relid, false, false, false, true, RecentXmin,
-					 ReadNextMultiXactId(), get_rel_persistence(relid));
+	if (has_no_pages(relid) && has_no_pages(part->relid))
+		performDeletion(&(ObjectAddress){RelationRelationId, part->relid, 0}, DROP_RESTRICT,
+						PERFORM_DELETION_INTERNAL);
+	else
+		finish_heap_swap(relid, part->relid, false, false, false, true, RecentXmin,
+						 ReadNextMultiXactId(), get_rel_persistence(relid));
 	CommandCounterIncrement();
 }
 
