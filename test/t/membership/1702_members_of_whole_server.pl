@@ -84,7 +84,7 @@ pass('a new name, and a promotion');
 $n1->sql(q{SELECT paxos_remove_member('third')});
 $n3->sql('SELECT paxos_leave_cluster(true)');
 is($n3->sql(q{SELECT to_regclass('t') IS NULL}, database => 'a', name => 'paxosctl'), 't', 'leaving empties all databases');
-like($n3->try('SELECT', database => 'a')->{err}, qr/closed/, 'and closes them');
+like($n3->try('CREATE TABLE lost (id int)', database => 'a')->{err}, qr/closed/, 'and closes them');
 $n3->conf('paxos.witness = on');
 $n3->restart;
 $n1->sql('DROP DATABASE c');
