@@ -65,6 +65,9 @@ px_config_highest(const px_config *c)
 bool
 px_config_removed(const px_config *c, px_node node)
 {
+	/* The founder of a further database begins alone, and the other members can have lower ids. */
+	if (c->slot == 0 && c->n_members == 1)
+		return false;
 	return c->n_members > 0 && px_config_find(c, node) < 0 && node <= px_config_highest(c);
 }
 
