@@ -54,7 +54,7 @@ my ($away) = grep { $_ != $leader } @n;
 $leader->sql($_) for 'CREATE TABLE wide (id int PRIMARY KEY, n int) USING paxos', 'INSERT INTO wide SELECT i, 0 FROM generate_series(1, 300) i';
 my $long = PaxosWire->new($away);
 $long->simple('SET paxos.read_consistency = local');
-$away->sql('SELECT paxos_barrier()');	# or it would not know yet, once it stands still, that it has missed nothing
+$away->sql('SET paxos.read_consistency = linearizable; SELECT count(*) FROM wide');	# or it would not know yet, once it stands still, that it has missed nothing
 for ([ 'n >= 0', 'has lost' ], [ 'n < 0', 'has not' ])
 {
 	my ($condition, $name) = @$_;
