@@ -11,6 +11,8 @@
  * Some DDL notes no key, and relies on waiting for the transactions that use its table.  A prepared set therefore also pins
  * a key that stands for its use of each table.
  *
+ * A row has up to five keys, which all follow from one.  A large set keeps only that one, with its hold, in a *row pin*.
+ *
  * Owns: what is pinned, and who is stopped.  Not its business: the keys of a set (replicated/window.c), and where sets
  * are stored (prepared/table.c).
  *
@@ -28,7 +30,8 @@ typedef enum pin_kind
 {
 	PIN_LOCK,
 	PIN_READ,
-	PIN_CHANGE
+	PIN_CHANGE,
+	PIN_ROW
 } pin_kind;
 
 typedef struct pin
@@ -38,6 +41,7 @@ typedef struct pin
 	uint32_t sibling; /* in the set, or among the free ones */
 	uint16_t place;
 	uint8_t kind;
+	uint8_t hold; /* of a row pin: one of the bits below */
 } pin;
 
 typedef struct pinned_set
@@ -51,7 +55,8 @@ struct px_pins
 	uint32_t max_sets;
 	uint32_t max_keys;
 	uint32_t n_sets;
-	uint32_t n_keys;
+	uint32_t n_keys; /* without row pins */
+	uint32_t n_rows;
 	uint32_t buckets; /* a power of two */
 	uint32_t touched; /* pins above this have never been used */
 	uint32_t free;
@@ -61,12 +66,42 @@ struct px_pins
 
 _Static_assert(PX_PINS_SETS <= UINT16_MAX, "a pin has room for a place");
 
+enum
+{
+	KEY_SHARE = 1,
+	SHARE = 2,
+	NO_KEY_UPDATE = 4,
+	UPDATE = 8,
+	READ = 16
+};
+
+/* The keys of a row, and the holds that give each of them a pin of each kind. */
+static const struct
+{
+	uint64_t (*of_row)(uint64_t key); /* NULL: the row's key itself */
+	uint8_t holds[PIN_ROW];
+} row_keys[] = {
+	{NULL,
+	 {[PIN_LOCK] = SHARE | NO_KEY_UPDATE | UPDATE,
+	  [PIN_READ] = READ,
+	  [PIN_CHANGE] = NO_KEY_UPDATE | UPDATE}},
+	{px_key_shared, {[PIN_LOCK] = NO_KEY_UPDATE | UPDATE, [PIN_CHANGE] = SHARE}},
+	{px_key_kept, {[PIN_LOCK] = UPDATE, [PIN_CHANGE] = KEY_SHARE}},
+	{px_key_gone, {[PIN_LOCK] = KEY_SHARE, [PIN_CHANGE] = UPDATE}},
+};
+
+static uint32_t
+max_pins(uint32_t max_keys)
+{
+	return max_keys + PX_PINS_ROWS(max_keys);
+}
+
 static uint32_t
 buckets_for(uint32_t max_keys)
 {
 	uint32_t n = 1;
 
-	while (n < max_keys / 4)
+	while (n < max_pins(max_keys) / 4)
 		n *= 2;
 	return n;
 }
@@ -81,19 +116,19 @@ bucket_of(const px_pins *p, uint64_t key, pin_kind kind)
 static uint32_t *
 chains(px_pins *p)
 {
-	return (uint32_t *) (p->pins + p->max_keys + 1);
+	return (uint32_t *) (p->pins + max_pins(p->max_keys) + 1);
 }
 
 static uint32_t
 first_in_chain(const px_pins *p, uint64_t key, pin_kind kind)
 {
-	return ((const uint32_t *) (p->pins + p->max_keys + 1))[bucket_of(p, key, kind)];
+	return ((const uint32_t *) (p->pins + max_pins(p->max_keys) + 1))[bucket_of(p, key, kind)];
 }
 
 size_t
 px_pins_bytes(uint32_t max_keys)
 {
-	return sizeof(px_pins) + (((size_t) max_keys + 1) * sizeof(pin)) +
+	return sizeof(px_pins) + (((size_t) max_pins(max_keys) + 1) * sizeof(pin)) +
 		   (buckets_for(max_keys) * sizeof(uint32_t));
 }
 
@@ -125,6 +160,44 @@ older(px_slot a, px_slot b)
 	return a == 0 || b == 0 ? a | b : px_min64(a, b);
 }
 
+/* Undoes the steps of px_fold() that follow its exclusive or. */
+static uint64_t
+unfold(uint64_t h)
+{
+	h = (h - px_fold(0, 0)) * UINT64_C(0xCCCCCCCCCCCCCCCD); /* the inverse of 5 */
+	return h >> 27 | h << 37;
+}
+
+/* The row for which the function gives this key. */
+static uint64_t
+row_of(uint64_t key, uint64_t (*of_row)(uint64_t))
+{
+	uint64_t row = of_row == NULL ? key : unfold(key) ^ unfold(of_row(0));
+
+	PX_ASSERT(of_row == NULL || key == 0 || of_row(row) == key);
+	return row;
+}
+
+static px_slot
+holder_of_row(const px_pins *p, uint64_t key, pin_kind kind)
+{
+	px_slot oldest = 0;
+
+	for (size_t i = 0; p->n_rows > 0 && i < sizeof(row_keys) / sizeof(row_keys[0]); i++)
+	{
+		uint64_t row = row_of(key, row_keys[i].of_row);
+
+		for (uint32_t at = first_in_chain(p, row, PIN_ROW); at != 0; at = p->pins[at].next)
+		{
+			const pin *one = &p->pins[at];
+
+			if (one->key == row && (one->hold & row_keys[i].holds[kind]) != 0)
+				oldest = older(oldest, p->sets[one->place].slot);
+		}
+	}
+	return oldest;
+}
+
 static px_slot
 holder(const px_pins *p, px_keys keys, pin_kind kind)
 {
@@ -132,6 +205,7 @@ holder(const px_pins *p, px_keys keys, pin_kind kind)
 
 	for (size_t i = 0; i < keys.n && found == 0; i++)
 	{
+		found = holder_of_row(p, keys.at[i], kind);
 		for (uint32_t at = first_in_chain(p, keys.at[i], kind); at != 0; at = p->pins[at].next)
 		{
 			if (p->pins[at].key == keys.at[i] && p->pins[at].kind == kind)
@@ -194,6 +268,12 @@ px_pins_stop_prepare(const px_pins *p, const px_claim *claim)
 }
 
 uint32_t
+px_pins_room_for_rows(const px_pins *p)
+{
+	return PX_PINS_ROWS(p->max_keys) - p->n_rows;
+}
+
+uint32_t
 px_pins_coarse(uint32_t says)
 {
 	return says | PX_TABLE_EXCLUSIVE | PX_TABLE_MANY;
@@ -220,31 +300,34 @@ px_pins_visitor(const px_pins *p, int64_t table)
 /* ---- sets come and go ---- */
 
 static void
-add_pin(px_pins *p, int place, uint64_t key, pin_kind kind)
+add_pin(px_pins *p, int place, uint64_t key, pin_kind kind, uint8_t hold)
 {
 	uint32_t *chain = chains(p) + bucket_of(p, key, kind);
 	uint32_t at = p->free != 0 ? p->free : ++p->touched;
 
-	PX_ASSERT(at <= p->max_keys);
+	PX_ASSERT(at <= max_pins(p->max_keys));
 	if (at == p->free)
 		p->free = p->pins[at].sibling;
-	p->pins[at] = (pin){key, *chain, p->sets[place].first, (uint16_t) place, (uint8_t) kind};
+	p->pins[at] = (pin){key, *chain, p->sets[place].first, (uint16_t) place, (uint8_t) kind, hold};
 	*chain = p->sets[place].first = at;
-	p->n_keys++;
+	if (kind == PIN_ROW)
+		p->n_rows++;
+	else
+		p->n_keys++;
 }
 
 static void
 add_keys(px_pins *p, int place, px_keys keys, pin_kind kind)
 {
 	for (size_t i = 0; i < keys.n; i++)
-		add_pin(p, place, keys.at[i], kind);
+		add_pin(p, place, keys.at[i], kind, 0);
 }
 
 static void
 add_tables(px_pins *p, int place, px_tables tables, pin_kind kind)
 {
 	for (size_t i = 0; i < tables.n; i++)
-		add_pin(p, place, key_of_use(tables.at[i]), kind);
+		add_pin(p, place, key_of_use(tables.at[i]), kind, 0);
 }
 
 int
@@ -252,10 +335,13 @@ px_pins_add(px_pins *p, px_slot slot, const px_claim *claim)
 {
 	size_t n = claim->changes.n + claim->locks.n + claim->reads.n + claim->uses.n + claim->scans.n +
 			   claim->alters.n;
+	size_t n_rows = 0;
 	int place = px_pins_place(p, 0);
 
+	for (int hold = 0; hold < PX_PINS_HOLDS; hold++)
+		n_rows += claim->rows[hold].n;
 	PX_ASSERT(slot != 0 && px_pins_place(p, slot) < 0);
-	if (place < 0 || n > p->max_keys - p->n_keys)
+	if (place < 0 || n > p->max_keys - p->n_keys || n_rows > px_pins_room_for_rows(p))
 		return -1;
 	p->sets[place].slot = slot;
 	p->n_sets++;
@@ -265,6 +351,11 @@ px_pins_add(px_pins *p, px_slot slot, const px_claim *claim)
 	add_tables(p, place, claim->alters, PIN_CHANGE);
 	add_tables(p, place, claim->uses, PIN_LOCK);
 	add_tables(p, place, claim->scans, PIN_READ);
+	for (int hold = 0; hold < PX_PINS_HOLDS; hold++)
+	{
+		for (size_t i = 0; i < claim->rows[hold].n; i++)
+			add_pin(p, place, claim->rows[hold].at[i], PIN_ROW, (uint8_t) (1 << hold));
+	}
 	return place;
 }
 
@@ -286,7 +377,10 @@ px_pins_remove(px_pins *p, int place)
 		set->first = gone->sibling;
 		gone->sibling = p->free;
 		p->free = at;
-		p->n_keys--;
+		if (gone->kind == PIN_ROW)
+			p->n_rows--;
+		else
+			p->n_keys--;
 	}
 	set->slot = 0;
 	p->n_sets--;

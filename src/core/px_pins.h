@@ -13,7 +13,13 @@
 /* Replicated constants: another value is another protocol. */
 #define PX_PINS_SETS 1024
 #define PX_PINS_KEYS (96 * 1024)
-#define PX_PINS_SET_KEYS 4096 /* a set with more pins its tables instead */
+#define PX_PINS_SET_KEYS 4096 /* a set with more pins its rows, or else its tables */
+
+/* Row pins have room of their own, so that a large set leaves small ones theirs. */
+#define PX_PINS_ROWS(max_keys) ((max_keys) / 3 * 5)
+
+/* PostgreSQL's four row locks, in their order, and a read. */
+#define PX_PINS_HOLDS 5
 
 /* One block of memory without pointers, given by the caller. */
 typedef struct px_pins px_pins;
@@ -33,6 +39,9 @@ typedef struct px_claim
 	px_tables uses;   /* it changes or locks these tables, or their rows */
 	px_tables scans;  /* it has read these, at any isolation level */
 	px_tables alters; /* its DDL is about these */
+
+	/* For px_pins_add() only.  Each stands for all that its hold changes, locks and reads (replicated/window.c). */
+	px_keys rows[PX_PINS_HOLDS];
 } px_claim;
 
 extern size_t px_pins_bytes(uint32_t max_keys);
@@ -46,7 +55,10 @@ extern px_slot px_pins_stop_keyed(const px_pins *p, px_keys changes);
 extern px_slot px_pins_stop_ddl(const px_pins *p, px_keys changes, px_tables alters);
 extern px_slot px_pins_stop_prepare(const px_pins *p, const px_claim *claim);
 
-/* What a set that is too large to pin its keys says of a table instead; PX_TABLE_... */
+/* How many more row pins fit. */
+extern uint32_t px_pins_room_for_rows(const px_pins *p);
+
+/* What a set that is too large to pin its rows says of a table instead; PX_TABLE_... */
 extern uint32_t px_pins_coarse(uint32_t says);
 
 /* Returns the set's place, which is below max_sets; or -1 if there is no room. */

@@ -22,6 +22,7 @@
 #include "apply/execute_set.h"
 #include "apply/execution.h"
 #include "base/alarm.h"
+#include "base/version.h"
 #include "prepared/apply.h"
 #include "prepared/table.h"
 #include "replicated/parts.h"
@@ -36,6 +37,24 @@ static bool loaded = false;
 static bool has_pinned = false;
 static px_slot finished = 0;
 
+static PaxosPinsOfSet *
+stored_pins(const PaxosPrepared *entry)
+{
+	static const PaxosReplicated no_origins; /* kept parts belong to none */
+	bool pins_rows;
+	PaxosCommand command = paxos_prepared_command(entry->as.gid, &pins_rows);
+	PaxosPinsOfSet *pins;
+
+	command.u.prepare.as->time = entry->as.time;
+	if (!pins_rows)
+		return paxos_pins_of(&command.u.prepare, entry->slot, entry->origin);
+	pins = paxos_pins_of_rows(&command.u.prepare, entry->slot, entry->origin, &no_origins,
+							  PAXOS_NO_ORIGIN, PX_PINS_ROWS(PX_PINS_KEYS));
+	if (pins == NULL)
+		elog(ERROR, "prepared transaction \"%s\" has too many keys", entry->as.gid);
+	return pins;
+}
+
 void
 paxos_prepared_load(void)
 {
@@ -47,13 +66,7 @@ paxos_prepared_load(void)
 
 	loaded = false;
 	foreach (lc, paxos_prepared_all())
-	{
-		const PaxosPrepared *entry = lfirst(lc);
-		PaxosCommand command = paxos_prepared_command(entry->as.gid);
-
-		command.u.prepare.as->time = entry->as.time;
-		all = lappend(all, paxos_pins_of(&command.u.prepare, entry->slot, entry->origin));
-	}
+		all = lappend(all, stored_pins(lfirst(lc)));
 	paxos_pins_replace(all);
 	MemoryContextSwitchTo(old);
 	MemoryContextDelete(cxt);
@@ -107,10 +120,19 @@ has_leases(px_tables tables)
 
 /* Returns false with the reason. */
 static bool
-pin(const PaxosCommandCall *call, PaxosCommandResult *result)
+pin(const PaxosCommandCall *call, bool *pins_rows, PaxosCommandResult *result)
 {
-	const PaxosPinsOfSet *pins = paxos_pins_of(&call->command->u.prepare, call->slot, call->origin);
-	px_slot blocker = paxos_pins_stop_prepare(pins);
+	const PaxosPrepareOp *op = &call->command->u.prepare;
+	const PaxosPinsOfSet *pins = NULL;
+	px_slot blocker;
+
+	if (call->command->version >= PAXOS_VERSION_1_5)
+		pins = paxos_pins_of_rows(op, call->slot, call->origin, paxos_execution.working,
+								  call->origin, paxos_pins_room_for_rows());
+	*pins_rows = pins != NULL;
+	if (pins == NULL)
+		pins = paxos_pins_of(op, call->slot, call->origin);
+	blocker = paxos_pins_stop_prepare(pins);
 
 	/* A lease must be able to end, so no pin stops that (apply/store.c). */
 	if (has_leases(pins->claim.uses) || has_leases(pins->claim.alters))
@@ -133,6 +155,7 @@ paxos_prepare_execute(const PaxosCommandCall *call, PaxosCommandResult *result)
 {
 	PaxosPrepareOp *op = &call->command->u.prepare;
 	PaxosWriteSet *set = &op->set;
+	bool pins_rows;
 
 	*result = (PaxosCommandResult){0};
 	if (paxos_execution.only_judging)
@@ -146,11 +169,11 @@ paxos_prepare_execute(const PaxosCommandCall *call, PaxosCommandResult *result)
 	if ((set->n_tables > 0 || PaxosSetDefines(set)) &&
 		!paxos_certify_set(set, call->command->version, call->slot, call->origin, result))
 		return;
-	if (!pin(call, result))
+	if (!pin(call, &pins_rows, result))
 		return;
 	has_pinned = true;
 	paxos_prepared_insert(&(PaxosPrepared){call->slot, call->origin, *op->as, PaxosSetDefines(set)},
-						  call->bytes);
+						  call->bytes, pins_rows);
 	if (set->n_parts > 0)
 		paxos_part_keep_for_good(paxos_execution.working, call->origin, set->parts_of);
 	result->applied = true;
@@ -194,7 +217,7 @@ paxos_finish_execute(const PaxosCommandCall *call, PaxosCommandResult *result)
 		return;
 	}
 	result->applied = true;
-	stored = paxos_prepared_command(op->gid);
+	stored = paxos_prepared_command(op->gid, NULL);
 	if (op->commits)
 		commit(&stored, call->slot, result);
 	if (stored.u.set.n_parts > 0)
@@ -214,7 +237,7 @@ paxos_finish_skip(const PaxosCommand *command, px_slot slot)
 
 	if (paxos_execution.only_judging || !is_prepared(&command->u.finish))
 		return;
-	stored = paxos_prepared_command(command->u.finish.gid);
+	stored = paxos_prepared_command(command->u.finish.gid, NULL);
 	keys = paxos_window_keys_of_set(&stored.u.set, &n);
 	paxos_window_note(paxos_execution.working, slot, keys, n);
 }

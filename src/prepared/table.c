@@ -3,6 +3,7 @@
  *	  The table paxos.prepared: a row for each prepared transaction, with the command that has prepared it.
  *
  * It is replicated state.  The command keeps the format in which it was sent, so later releases read it as they read the log.
+ * Whether a large set has got row pins depends on the sets that were there before it, so a byte before the command says that.
  *
  * The owner is known by its id if it is a replicated role, and so stays the owner when it is renamed.  Other roles are known by name.
  *
@@ -29,6 +30,9 @@
 #include "tables/table.h"
 
 #define INDEX "prepared_pkey"
+
+/* No command begins with it, because there is no version 0. */
+#define PINS_ROWS '\0'
 
 /* src/sql/1.4/50-prepared.sql */
 enum
@@ -188,12 +192,17 @@ open_for_apply(void)
 }
 
 void
-paxos_prepared_insert(const PaxosPrepared *entry, px_bytes command)
+paxos_prepared_insert(const PaxosPrepared *entry, px_bytes command, bool pins_rows)
 {
 	Relation rel = open_for_apply();
 	Datum values[COLUMNS];
 	bool nulls[COLUMNS] = {false};
+	StringInfoData bytes;
 
+	initStringInfo(&bytes);
+	if (pins_rows)
+		appendStringInfoChar(&bytes, PINS_ROWS);
+	appendBinaryStringInfo(&bytes, (const char *) command.data, (int) command.len);
 	values[COLUMN_GID - 1] = CStringGetTextDatum(entry->as.gid);
 	values[COLUMN_SLOT - 1] = Int64GetDatum((int64) entry->slot);
 	values[COLUMN_ORIGIN - 1] = Int32GetDatum(entry->origin);
@@ -201,8 +210,7 @@ paxos_prepared_insert(const PaxosPrepared *entry, px_bytes command)
 	values[COLUMN_OWNER - 1] = CStringGetTextDatum(entry->as.owner);
 	values[COLUMN_OWNER_ID - 1] = Int64GetDatum(entry->as.owner_id);
 	values[COLUMN_HAS_DDL - 1] = BoolGetDatum(entry->has_ddl);
-	values[COLUMN_COMMAND - 1] =
-		PointerGetDatum(cstring_to_text_with_len((const char *) command.data, (int) command.len));
+	values[COLUMN_COMMAND - 1] = PointerGetDatum(cstring_to_text_with_len(bytes.data, bytes.len));
 	paxos_own_insert(rel, values, nulls);
 	table_close(rel, NoLock);
 }
@@ -229,14 +237,18 @@ paxos_prepared_delete(const char *gid)
 }
 
 PaxosCommand
-paxos_prepared_command(const char *gid)
+paxos_prepared_command(const char *gid, bool *pins_rows)
 {
 	Relation rel = open_for_apply();
 	bytea *bytes = DatumGetByteaPP(paxos_own_value(rel, existing_row(rel, gid), COLUMN_COMMAND));
+	int marked = VARSIZE_ANY_EXHDR(bytes) > 0 && *VARDATA_ANY(bytes) == PINS_ROWS;
 	PaxosCommand command;
 
 	table_close(rel, NoLock);
-	if (!paxos_command_decode(VARDATA_ANY(bytes), VARSIZE_ANY_EXHDR(bytes), &command) ||
+	if (pins_rows != NULL)
+		*pins_rows = marked;
+	if (!paxos_command_decode(VARDATA_ANY(bytes) + marked, VARSIZE_ANY_EXHDR(bytes) - marked,
+							  &command) ||
 		command.kind != PAXOS_COMMAND_PREPARE)
 		ereport(ERROR, (errcode(ERRCODE_DATA_CORRUPTED),
 						errmsg("prepared transaction \"%s\" is damaged", gid)));

@@ -34,10 +34,10 @@ extern void paxos_prepared_check_none(const char *action, bool force);
 
 /* ---- learner ---- */
 
-extern void paxos_prepared_insert(const PaxosPrepared *entry, px_bytes command);
+extern void paxos_prepared_insert(const PaxosPrepared *entry, px_bytes command, bool pins_rows);
 extern void paxos_prepared_delete(const char *gid);
 
-/* The command of an entry that exists. */
-extern PaxosCommand paxos_prepared_command(const char *gid);
+/* The command of an entry that exists.  'pins_rows' may be NULL. */
+extern PaxosCommand paxos_prepared_command(const char *gid, bool *pins_rows);
 
 #endif /* PAXOS_PREPARED_TABLE_H */

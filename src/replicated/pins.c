@@ -15,6 +15,7 @@
  */
 #include "postgres.h"
 
+#include "lib/qunique.h"
 #include "miscadmin.h"
 #include "storage/condition_variable.h"
 #include "storage/proc.h"
@@ -117,6 +118,20 @@ changes_of(const PaxosWriteSet *set)
 	return (px_claim){.changes = {changes, n}, .alters = {alters, n_alters}};
 }
 
+/* And what it depends on. */
+static px_claim
+claim_of(const PaxosWriteSet *set)
+{
+	px_claim claim = changes_of(set);
+	int n;
+	int n_read;
+	uint64 *checked = paxos_window_checked(set, &n, &n_read);
+
+	claim.reads = (px_keys){checked, n_read};
+	claim.locks = (px_keys){checked + n_read, n - n_read};
+	return claim;
+}
+
 static PaxosWriteSet
 with_own_tables(const PaxosWriteSet *set)
 {
@@ -128,18 +143,31 @@ with_own_tables(const PaxosWriteSet *set)
 	return copy;
 }
 
+static int
+count_keys(const PaxosWriteSet *set)
+{
+	int n = 0;
+
+	for (int i = 0; i < PAXOS_HOLDS; i++)
+		n += set->n_keys[i];
+	return n;
+}
+
+static bool
+is_small(const PaxosWriteSet *set)
+{
+	return set->first_part == 0 && count_keys(set) <= PX_PINS_SET_KEYS;
+}
+
 /* The set itself, or one that has tables in the place of its many keys. */
 static PaxosWriteSet
 as_pinned(const PaxosWriteSet *set)
 {
 	PaxosWriteSet coarse = with_own_tables(set);
-	int n_keys = 0;
 
-	for (int i = 0; i < PAXOS_HOLDS; i++)
-		n_keys += set->n_keys[i];
-	if (set->first_part == 0 && n_keys <= PX_PINS_SET_KEYS)
+	if (is_small(set))
 		return coarse;
-	if (n_keys > PX_PINS_SET_KEYS)
+	if (count_keys(set) > PX_PINS_SET_KEYS)
 		memset(coarse.n_keys, 0, sizeof(coarse.n_keys));
 	for (PaxosSetTable *t = coarse.tables; t < coarse.tables + coarse.n_tables; t++)
 	{
@@ -158,29 +186,117 @@ as_pinned(const PaxosWriteSet *set)
 	return coarse;
 }
 
-PaxosPinsOfSet *
-paxos_pins_of(const PaxosPrepareOp *op, px_slot slot, px_node origin)
+static PaxosPinsOfSet *
+pins_of(const PaxosPrepareOp *op, const PaxosWriteSet *set, px_slot slot, px_node origin)
 {
 	PaxosPinsOfSet *of = palloc0_object(PaxosPinsOfSet);
-	PaxosWriteSet set = as_pinned(&op->set);
-	int64 *uses = palloc_array(int64, set.n_tables + 1);
-	int n;
-	int n_read;
-	uint64 *checked = paxos_window_checked(&set, &n, &n_read);
+	int64 *uses = palloc_array(int64, set->n_tables + 1);
 
 	of->is = (PaxosPinned){slot, origin, op->as->time};
 	strlcpy(of->is.gid, op->as->gid, sizeof(of->is.gid));
-	of->claim = changes_of(&set);
-	of->claim.reads = (px_keys){checked, n_read};
-	of->claim.locks = (px_keys){checked + n_read, n - n_read};
+	of->claim = claim_of(set);
 	of->claim.scans = (px_tables){op->as->tables, op->as->n_tables};
 	of->claim.uses.at = uses;
-	for (int i = 0; i < set.n_tables; i++)
+	for (int i = 0; i < set->n_tables; i++)
 	{
-		if ((set.tables[i].hold & ~PAXOS_TABLE_ONLY_READ) != 0)
-			uses[of->claim.uses.n++] = set.tables[i].table_id;
+		if ((set->tables[i].hold & ~PAXOS_TABLE_ONLY_READ) != 0)
+			uses[of->claim.uses.n++] = set->tables[i].table_id;
 	}
 	return of;
+}
+
+PaxosPinsOfSet *
+paxos_pins_of(const PaxosPrepareOp *op, px_slot slot, px_node origin)
+{
+	PaxosWriteSet set = as_pinned(&op->set);
+
+	return pins_of(op, &set, slot, origin);
+}
+
+StaticAssertDecl(PAXOS_HOLDS == PX_PINS_HOLDS, "a row pin has a PaxosHold");
+
+static int
+compare_keys(const void *a, const void *b)
+{
+	uint64 x = *(const uint64 *) a;
+	uint64 y = *(const uint64 *) b;
+
+	return (x > y) - (x < y);
+}
+
+/* Keeps those of 'all' sorted, and each once. */
+static void
+merge_keys(PaxosWriteSet *all, const PaxosWriteSet *more)
+{
+	for (int i = 0; i < PAXOS_HOLDS; i++)
+	{
+		int n = all->n_keys[i] + more->n_keys[i];
+
+		if (more->n_keys[i] == 0)
+			continue;
+		all->keys[i] = repalloc(all->keys[i], n * sizeof(uint64));
+		memcpy(all->keys[i] + all->n_keys[i], more->keys[i], more->n_keys[i] * sizeof(uint64));
+		qsort(all->keys[i], n, sizeof(uint64), compare_keys);
+		all->n_keys[i] = (int) qunique(all->keys[i], n, sizeof(uint64), compare_keys);
+	}
+}
+
+/* The keys of a set and of its parts.  Stops when they exceed the room. */
+static PaxosWriteSet
+all_keys(const PaxosWriteSet *set, const PaxosReplicated *r, px_node parts_at, int room)
+{
+	PaxosWriteSet all = {0};
+	MemoryContext cxt =
+		AllocSetContextCreate(CurrentMemoryContext, "paxos part", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext old;
+
+	for (int i = 0; i < PAXOS_HOLDS; i++)
+		all.keys[i] = palloc_object(uint64);
+	merge_keys(&all, set);
+	old = MemoryContextSwitchTo(cxt);
+	for (uint32 number = 1; number <= set->n_parts && count_keys(&all) <= room; number++)
+	{
+		PaxosWriteSet body;
+
+		if (paxos_part_read(r, parts_at, set->parts_of, number, true, &body))
+			merge_keys(&all, &body);
+		MemoryContextReset(cxt);
+	}
+	MemoryContextSwitchTo(old);
+	MemoryContextDelete(cxt);
+	return all;
+}
+
+PaxosPinsOfSet *
+paxos_pins_of_rows(const PaxosPrepareOp *op, px_slot slot, px_node origin, const PaxosReplicated *r,
+				   px_node parts_at, uint32 room)
+{
+	PaxosWriteSet keys;
+	PaxosWriteSet tables;
+	PaxosPinsOfSet *of;
+
+	/* Of DDL in parts, the set knows only the tables. */
+	if (is_small(&op->set) || op->set.first_steps > 0)
+		return NULL;
+	keys = all_keys(&op->set, r, parts_at, (int) room);
+	if (count_keys(&keys) > (int) room)
+		return NULL;
+
+	/* The window will note its tables as wholes, but no other prepared set is judged by that any more. */
+	tables = with_own_tables(&op->set);
+	memset(tables.n_keys, 0, sizeof(tables.n_keys));
+	for (int i = 0; i < tables.n_tables; i++)
+		tables.tables[i].hold &= ~PAXOS_TABLE_MANY;
+	of = pins_of(op, &tables, slot, origin);
+	for (int i = 0; i < PAXOS_HOLDS; i++)
+		of->claim.rows[i] = (px_keys){keys.keys[i], keys.n_keys[i]};
+	return of;
+}
+
+uint32
+paxos_pins_room_for_rows(void)
+{
+	return px_pins_room_for_rows(pins);
 }
 
 /* ---- at a slot ---- */
@@ -238,7 +354,19 @@ paxos_pins_stop_ddl(const PaxosDdlOp *op, const uint64 *changes, int n)
 px_slot
 paxos_pins_stop_prepare(const PaxosPinsOfSet *of)
 {
-	return px_pins_stop_prepare(pins, &of->claim);
+	px_slot blocker = px_pins_stop_prepare(pins, &of->claim);
+	PaxosWriteSet rows = {0};
+	px_claim claim;
+
+	if (blocker != 0)
+		return blocker;
+	for (int i = 0; i < PAXOS_HOLDS; i++)
+	{
+		rows.keys[i] = unconstify(uint64 *, (const uint64 *) of->claim.rows[i].at);
+		rows.n_keys[i] = (int) of->claim.rows[i].n;
+	}
+	claim = claim_of(&rows);
+	return px_pins_stop_prepare(pins, &claim);
 }
 
 /* A failed command has no row, so the blocker stands in its place. */

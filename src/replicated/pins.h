@@ -53,6 +53,14 @@ paxos_pins_exist(void)
 /* In the current memory context. */
 extern PaxosPinsOfSet *paxos_pins_of(const PaxosPrepareOp *op, px_slot slot, px_node origin);
 
+/*
+ * The same with row pins, for a set of which the former pins whole tables.  Returns NULL for other sets, and if it has more
+ * keys than 'room'.  Its parts are those of the origin 'parts_at'.
+ */
+extern PaxosPinsOfSet *paxos_pins_of_rows(const PaxosPrepareOp *op, px_slot slot, px_node origin,
+										  const PaxosReplicated *r, px_node parts_at, uint32 room);
+extern uint32 paxos_pins_room_for_rows(void);
+
 /* The blocker of a command at its slot. */
 extern px_slot paxos_pins_stop_set(const PaxosReplicated *r, px_node origin,
 								   const PaxosWriteSet *set);

@@ -133,6 +133,8 @@ typedef struct Claim
 	uint64_t reads[MOST_KEYS];
 	int64_t uses[TABLES];
 	int64_t alters;
+	bool by_rows;
+	uint64_t rows[PX_PINS_HOLDS][TABLES * ROWS];
 } Claim;
 
 static struct
@@ -221,6 +223,14 @@ claim_row(Claim *claim, uint64_t key, Hold hold)
 	size_t *n_changes = &claim->is.changes.n;
 	size_t *n_locks = &claim->is.locks.n;
 
+	if (claim->by_rows && hold != NONE)
+	{
+		int at = hold == READ ? PX_PINS_HOLDS - 1 : (int) hold - KEY_SHARE;
+
+		claim->is.rows[at].at = claim->rows[at];
+		claim->rows[at][claim->is.rows[at].n++] = key;
+		return;
+	}
 	if (hold == READ)
 		claim->reads[claim->is.reads.n++] = key;
 	if (hold < KEY_SHARE)
@@ -268,8 +278,9 @@ claim_table(Claim *claim, const Command *c, int table, bool coarse)
 }
 
 static void
-claim_of(Claim *claim, const Command *c, bool coarse)
+make_claim(Claim *claim, const Command *c, bool coarse, bool by_rows)
 {
+	claim->by_rows = by_rows;
 	claim->is = (px_claim){.changes = {claim->changes, 0},
 						   .locks = {claim->locks, 0},
 						   .reads = {claim->reads, 0},
@@ -285,6 +296,12 @@ claim_of(Claim *claim, const Command *c, bool coarse)
 	claim->locks[claim->is.locks.n++] = px_key_definitions();
 	claim->alters = c->defined_table;
 	claim->is.alters.n = c->definition != OBJECT;
+}
+
+static void
+claim_of(Claim *claim, const Command *c, bool coarse)
+{
+	make_claim(claim, c, coarse, false);
 }
 
 /* ---- what is true, whatever the keys say ---- */
@@ -423,9 +440,10 @@ is_certified(Node *n, const Command *c, px_slot slot)
 static bool
 pin(Node *n, px_slot slot)
 {
+	const Command *c = &world.log[slot];
 	Claim claim;
 
-	claim_of(&claim, &world.log[slot], world.log[slot].is_large);
+	make_claim(&claim, c, c->is_large, slot % 2 == 0 && !c->locks_reads);
 	return px_pins_add(n->pins, slot, &claim.is) >= 0;
 }
 

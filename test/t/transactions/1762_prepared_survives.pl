@@ -18,7 +18,7 @@ sub holds
 	my ($node, $name) = @_;
 	is($node->sql($LIST), 'large,small', "$name: both are listed");
 	$node->fails("SET lock_timeout = 100; UPDATE t SET v = 'other'", '55P03', qr/"small"/, "$name: the row is locked");
-	return $node->fails("SET lock_timeout = 100; INSERT INTO large VALUES (1)", '55P03', qr/"large"/, "$name: and the table");
+	return $node->fails("SET lock_timeout = 100; INSERT INTO large VALUES (1)", '55P03', qr/"large"/, "$name: and those of the large one");
 }
 
 $c->misses_the_log($n3, sub {
