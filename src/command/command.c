@@ -9,7 +9,7 @@
  *				| [u64 after] | since 7 [u64 call | u8 has failed | [result]] | body
  *	column:		i16 attnum | u8 op (in keys and rows 0, since format 3 also an expression's, since 5 a kept value's)
  *				| str, or since format 3 what TEXT_... below stand for
- *	keyed:		i64 table id | u8 verb, + 0x80 for images as records
+ *	keyed:		i64 table id | u8 verb, + 0x80 for images as records | since format 7 [u16 returned columns, and 0]
  *				| 4 lists: key, row, sets, conditions
  *	list:		u16 count | count * column
  *	several:	u32 count | count * keyed
@@ -51,6 +51,7 @@
 #include "access/htup_details.h"
 #include "access/xact.h"
 #include "lib/stringinfo.h"
+#include "nodes/bitmapset.h"
 #include "utils/memutils.h"
 
 #include "base/error.h"
@@ -73,6 +74,9 @@
 #define ROW_FATE_SHIFT 6  /* from version 4 on, the fate is in the top bits of PaxosSetRow.what */
 #define ROW_VERSIONS 0x20 /* from version 5 on, in the same byte */
 #define KEYED_SIGNED 0x40 /* from version 4 on: 'role' and 'acts_for' follow, 8 bytes each */
+
+/* From version 7 on.  With KEYED_AS_RECORD the returned columns follow, and a zero, 2 bytes each. */
+#define KEYED_ABRIDGED 0x20
 
 /*
  * Since this version of the protocol no text of a column is said twice, nor twice as long as it
@@ -329,16 +333,25 @@ put_table_id(StringInfo buf, int64 table_id)
 }
 
 static void
-put_keyed(StringInfo buf, const PaxosKeyedOp *op)
+put_keyed(StringInfo buf, const PaxosKeyedOp *op, int version)
 {
 	Before key = {op->n_key, op->key, NULL};
 	Before row = {op->n_row, op->row, &key};
 	bool is_signed = op->role != 0;
+	bool abridged = op->abridged && version >= PAXOS_VERSION_1_5;
 
 	put_table_id(buf, op->table_id);
 	paxos_put_uint(buf, op->definition, 4);
-	paxos_put_uint(
-		buf, op->verb | (op->as_record ? KEYED_AS_RECORD : 0) | (is_signed ? KEYED_SIGNED : 0), 1);
+	paxos_put_uint(buf,
+				   op->verb | (op->as_record ? KEYED_AS_RECORD : 0) |
+					   (is_signed ? KEYED_SIGNED : 0) | (abridged ? KEYED_ABRIDGED : 0),
+				   1);
+	if (abridged && op->as_record)
+	{
+		for (int attnum = 0; (attnum = bms_next_member(op->returned, attnum)) > 0;)
+			paxos_put_uint(buf, attnum, 2);
+		paxos_put_uint(buf, 0, 2);
+	}
 	if (is_signed)
 	{
 		paxos_put_uint(buf, (uint64) op->role, 8);
@@ -354,11 +367,11 @@ put_keyed(StringInfo buf, const PaxosKeyedOp *op)
 }
 
 static void
-put_keyed_list(StringInfo buf, const PaxosKeyedList *list)
+put_keyed_list(StringInfo buf, const PaxosKeyedList *list, int version)
 {
 	paxos_put_uint(buf, list->n, 4);
 	for (int i = 0; i < list->n; i++)
-		put_keyed(buf, &list->ops[i]);
+		put_keyed(buf, &list->ops[i], version);
 }
 
 /* In the byte that says whether PaxosDdlOp.altered follows. */
@@ -635,15 +648,15 @@ paxos_command_encode(const PaxosCommand *command, Size *len)
 	switch (command->kind)
 	{
 		case PAXOS_COMMAND_KEYED:
-			put_keyed(&buf, &command->u.keyed);
+			put_keyed(&buf, &command->u.keyed, version);
 			break;
 		case PAXOS_COMMAND_LIST:
-			put_keyed_list(&buf, &command->u.list);
+			put_keyed_list(&buf, &command->u.list, version);
 			break;
 		case PAXOS_COMMAND_TXN:
-			put_keyed_list(&buf, &command->u.txn.guards);
-			put_keyed_list(&buf, &command->u.txn.then_ops);
-			put_keyed_list(&buf, &command->u.txn.else_ops);
+			put_keyed_list(&buf, &command->u.txn.guards, version);
+			put_keyed_list(&buf, &command->u.txn.then_ops, version);
+			put_keyed_list(&buf, &command->u.txn.else_ops, version);
 			break;
 		case PAXOS_COMMAND_DDL:
 			put_ddl(&buf, &command->u.ddl);
@@ -743,6 +756,15 @@ get_keyed(PaxosReader *r, PaxosKeyedOp *op, const Verbs *verbs)
 	verb = (uint8) paxos_get_uint(r, 1);
 	op->as_record = (verb & KEYED_AS_RECORD) != 0;
 	verb &= ~KEYED_AS_RECORD;
+	if ((verb & KEYED_ABRIDGED) != 0 && r->version >= PAXOS_VERSION_1_5)
+	{
+		int attnum;
+
+		verb &= ~KEYED_ABRIDGED;
+		op->abridged = true;
+		while (op->as_record && !r->bad && (attnum = (int) paxos_get_uint(r, 2)) != 0)
+			op->returned = bms_add_member(op->returned, attnum);
+	}
 	if ((verb & KEYED_SIGNED) != 0 && r->version >= PAXOS_VERSION_1_2)
 	{
 		verb &= ~KEYED_SIGNED;

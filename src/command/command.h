@@ -169,6 +169,10 @@ typedef struct PaxosKeyedOp
 	int64 role;       /* from version 4 on, who writes a subscription (feed/subscription.c); or 0 */
 	int64 acts_for;   /* and the owner whose privileges that role has */
 	PaxosChecked checked; /* not sent */
+
+	/* From version 7 on.  The origin reads only these columns of the images (apply/row_image.c). */
+	bool abridged;
+	struct Bitmapset *returned; /* NULL unless 'as_record' */
 } PaxosKeyedOp;
 
 /* In this order, and all of them or none. */

@@ -34,9 +34,8 @@
 /* A value that is stored in its row has no more, even if it is compressed. */
 #define MAX_INLINE_BYTES ((Size) BLCKSZ * 512)
 
-/* Is a value of this type sent as the bytes that it consists of? */
-static bool
-is_sent_as_stored(Oid type)
+bool
+paxos_is_sent_as_stored(Oid type)
 {
 	return type == TEXTOID || type == VARCHAROID || type == BPCHAROID || type == BYTEAOID ||
 		   type == JSONOID;
@@ -56,7 +55,7 @@ text_bytes(Oid type, Datum value)
 	char *text;
 	Size bytes;
 
-	if (is_sent_as_stored(base))
+	if (paxos_is_sent_as_stored(base))
 		return raw_bytes(value) + (base == BYTEAOID ? sizeof(uint32) : 0);
 	text = paxos_fixed_text(type, value);
 	bytes = strlen(text);
@@ -78,8 +77,9 @@ paxos_value_bytes(Oid type, Datum value)
 	return Max(bytes, raw_bytes(value));
 }
 
+/* 'only': NULL for all columns. */
 static Size
-measure(Relation rel, TupleTableSlot *row, Size (*value_bytes)(Oid, Datum))
+measure(Relation rel, TupleTableSlot *row, Size (*value_bytes)(Oid, Datum), const Bitmapset *only)
 {
 	TupleDesc desc = RelationGetDescr(rel);
 	Bitmapset *key = RelationGetIndexAttrBitmap(rel, INDEX_ATTR_BITMAP_PRIMARY_KEY);
@@ -93,7 +93,7 @@ measure(Relation rel, TupleTableSlot *row, Size (*value_bytes)(Oid, Datum))
 
 		if (att->attisdropped)
 			continue;
-		if (!row->tts_isnull[i])
+		if (!row->tts_isnull[i] && (only == NULL || bms_is_member(att->attnum, only)))
 			bytes += value_bytes(att->atttypid, row->tts_values[i]);
 		total += bytes;
 		if (bms_is_member(att->attnum - FirstLowInvalidHeapAttributeNumber, key))
@@ -105,7 +105,13 @@ measure(Relation rel, TupleTableSlot *row, Size (*value_bytes)(Oid, Datum))
 Size
 paxos_row_command_bytes(Relation rel, TupleTableSlot *row)
 {
-	return measure(rel, row, text_bytes);
+	return measure(rel, row, text_bytes, NULL);
+}
+
+Size
+paxos_row_columns_bytes(Relation rel, TupleTableSlot *row, const Bitmapset *columns)
+{
+	return bms_is_empty(columns) ? 0 : measure(rel, row, text_bytes, columns);
 }
 
 Size
@@ -119,7 +125,7 @@ paxos_row_least_bytes(TupleTableSlot *row)
 		Form_pg_attribute att = TupleDescAttr(desc, i);
 		Size bytes;
 
-		if (!is_sent_as_stored(att->atttypid) || slot_attisnull(row, i + 1))
+		if (!paxos_is_sent_as_stored(att->atttypid) || slot_attisnull(row, i + 1))
 			continue;
 		bytes = raw_bytes(row->tts_values[i]);
 
@@ -161,7 +167,7 @@ paxos_row_check_bytes(Relation rel, Size bytes)
 void
 paxos_row_check_size(Relation rel, TupleTableSlot *row)
 {
-	paxos_row_check_bytes(rel, measure(rel, row, paxos_value_bytes));
+	paxos_row_check_bytes(rel, measure(rel, row, paxos_value_bytes, NULL));
 }
 
 static bool

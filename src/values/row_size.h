@@ -29,7 +29,13 @@ extern Size paxos_value_bytes(Oid type, Datum value);
 /* The size of a row in a command. */
 extern Size paxos_row_command_bytes(Relation rel, TupleTableSlot *row);
 
-/* A lower bound of the latter for a stored row, which reads no value.  It is the same on every node. */
+/* The same as if all but these columns were null. */
+extern Size paxos_row_columns_bytes(Relation rel, TupleTableSlot *row, const Bitmapset *columns);
+
+/* Is a value of this type sent as the bytes that it consists of? */
+extern bool paxos_is_sent_as_stored(Oid type);
+
+/* A lower bound of paxos_row_command_bytes() for a stored row, which reads no value.  It is the same on every node. */
 extern Size paxos_row_least_bytes(TupleTableSlot *row);
 
 /* These raise 54000 if 'bytes' exceeds the limit of the fast path, or that of any row. */
