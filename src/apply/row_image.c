@@ -9,10 +9,14 @@
  * There is one difference.  PostgreSQL calls a cast to json if the type has one.  An ordinary role's cast would run
  * in the learner, and perhaps on this node only, so it is ignored: the value is written as a string.
  *
+ * From version 7 on a plain statement gets an *abridged* image, whose cost does not depend on the size of the columns that it
+ * neither sets nor returns.  Their small values are still in it, so a node on which one differs is found out as before.
+ *
  * No state.
  */
 #include "postgres.h"
 
+#include "access/detoast.h"
 #include "access/transam.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
@@ -29,9 +33,14 @@
 #include "apply/row_image.h"
 #include "tables/object.h"
 #include "values/row_json.h"
+#include "values/row_size.h"
 
 /* Room for a number or a moment: more than PostgreSQL's MAXDATELEN. */
 #define TEXT_BYTES 160
+
+/* Replicated constants.  An abridged image leaves out a value that is larger when uncompressed, or whose text is longer. */
+#define ABRIDGED_STORED_BYTES 16384
+#define ABRIDGED_TEXT_BYTES 1024
 
 static void append_value(StringInfo out, Oid type, Datum value, bool isnull);
 
@@ -150,5 +159,80 @@ paxos_row_image(TupleTableSlot *row, bool as_record, MemoryContext where)
 	slot_getallattrs(row);
 	paxos_json_columns(&out, row->tts_tupleDescriptor, row->tts_values, row->tts_isnull,
 					   append_value);
+	return MemoryContextStrdup(where, out.data);
+}
+
+/*
+ * Of a large string, its length.  The stored size of other values can differ between nodes: an array may have a null bitmap
+ * without a null.  So their text decides, and the stored size only saves reading those whose text is far too long.
+ */
+static void
+append_abridged(StringInfo out, const FormData_pg_attribute *att, Datum value)
+{
+	Size stored = att->attlen == -1 ? toast_raw_datum_size(value) : 0;
+	bool is_string = paxos_is_sent_as_stored(att->atttypid);
+
+	if (stored <= ABRIDGED_STORED_BYTES)
+		append_value(out, att->atttypid, value, false);
+	else if (is_string)
+		appendStringInfo(out, "%zu", stored);
+	if (!is_string && out->len > ABRIDGED_TEXT_BYTES)
+		resetStringInfo(out);
+}
+
+static void
+append_field(StringInfo out, const char *text)
+{
+	appendStringInfoChar(out, '"');
+	for (;;)
+	{
+		Size plain = strcspn(text, "\"\\");
+
+		appendBinaryStringInfo(out, text, (int) plain);
+		text += plain;
+		if (*text == '\0')
+			break;
+		appendStringInfoChar(out, '\\');
+		appendStringInfoChar(out, *text++);
+	}
+	appendStringInfoChar(out, '"');
+}
+
+char *
+paxos_row_abridged(TupleTableSlot *row, const Bitmapset *whole, MemoryContext where)
+{
+	TupleDesc desc = row->tts_tupleDescriptor;
+	StringInfoData out;
+	StringInfoData field;
+	bool any = false;
+
+	initStringInfo(&out);
+	initStringInfo(&field);
+	slot_getallattrs(row);
+	appendStringInfoChar(&out, '(');
+	for (int i = 0; i < desc->natts; i++)
+	{
+		Form_pg_attribute att = TupleDescAttr(desc, i);
+		Oid output;
+		bool is_varlena;
+
+		if (att->attisdropped)
+			continue;
+		if (any)
+			appendStringInfoChar(&out, ',');
+		any = true;
+		if (row->tts_isnull[i])
+			continue;
+		if (bms_is_member(att->attnum, whole))
+		{
+			getTypeOutputInfo(att->atttypid, &output, &is_varlena);
+			append_field(&out, OidOutputFunctionCall(output, row->tts_values[i]));
+			continue;
+		}
+		resetStringInfo(&field);
+		append_abridged(&field, att, row->tts_values[i]);
+		append_field(&out, field.data);
+	}
+	appendStringInfoChar(&out, ')');
 	return MemoryContextStrdup(where, out.data);
 }

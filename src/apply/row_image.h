@@ -10,4 +10,10 @@
 /* As JSON, or as text of a record; palloc'd in 'where'. */
 extern char *paxos_row_image(TupleTableSlot *row, bool as_record, MemoryContext where);
 
+/*
+ * The text of a record in which only the columns in 'whole' are exact.  The others are there for the digest, and can only be
+ * read as text.  No large value of theirs is fetched.
+ */
+extern char *paxos_row_abridged(TupleTableSlot *row, const Bitmapset *whole, MemoryContext where);
+
 #endif /* PAXOS_APPLY_ROW_IMAGE_H */

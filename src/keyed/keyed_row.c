@@ -171,6 +171,32 @@ may_be_too_large(PaxosApplyTable *t)
 	return most > PAXOS_KEYED_READ_BYTES / 4;
 }
 
+/* A change feed has whole rows, and relies on their limits. */
+static bool
+is_abridged(const PaxosApplyTable *t, const PaxosKeyedOp *op)
+{
+	return op->abridged && !t->info->recorded;
+}
+
+/* The columns that the operation returns, and those that it has computed for this row. */
+static Bitmapset *
+whole_columns(const PaxosApplyTable *t, const PaxosKeyedOp *op, const TupleTableSlot *row)
+{
+	TupleDesc desc = RelationGetDescr(t->rel);
+	Bitmapset *whole = bms_copy(op->returned);
+
+	if (row == t->found)
+		return whole;
+	for (int i = 0; i < op->n_sets; i++)
+		whole = bms_add_member(whole, op->sets[i].attnum);
+	for (int i = 0; i < desc->natts; i++)
+	{
+		if (TupleDescAttr(desc, i)->attgenerated != '\0')
+			whole = bms_add_member(whole, i + 1);
+	}
+	return whole;
+}
+
 /* Only the origin needs the image of a row that is updated.  The other nodes must refuse the same rows. */
 static void
 check_without_image(PaxosApply *apply, PaxosApplyTable *t, const PaxosKeyedOp *op)
@@ -184,14 +210,23 @@ static char *
 image_of(PaxosApply *apply, PaxosApplyTable *t, const PaxosKeyedOp *op, TupleTableSlot *row,
 		 MemoryContext where)
 {
+	Size limit = row == t->found ? PAXOS_KEYED_READ_BYTES : PAXOS_COMMAND_ROW_BYTES;
 	char *image;
 
 	if (!has_images(apply, op))
 		return NULL;
+	if (is_abridged(t, op) && row != t->proposed)
+	{
+		Bitmapset *whole = whole_columns(t, op, row);
+
+		image = paxos_row_abridged(row, whole, where);
+		if (strlen(image) >= SMALL_IMAGE_BYTES)
+			check_size(t, paxos_row_columns_bytes(t->rel, row, whole), limit);
+		return image;
+	}
 	image = paxos_row_image(row, op->as_record, where);
 	if (has_limits(apply) && strlen(image) >= SMALL_IMAGE_BYTES)
-		check_size(t, paxos_row_command_bytes(t->rel, row),
-				   row == t->found ? PAXOS_KEYED_READ_BYTES : PAXOS_COMMAND_ROW_BYTES);
+		check_size(t, paxos_row_command_bytes(t->rel, row), limit);
 	return image;
 }
 
@@ -590,10 +625,12 @@ apply_keyed(PaxosApply *apply, const PaxosKeyedOp *op, bool want_previous,
 		result->applied = op->verb != PAXOS_VERB_UPDATE && op->verb != PAXOS_VERB_DELETE &&
 						  op->verb != PAXOS_VERB_EXISTS && op->verb != PAXOS_VERB_GET;
 
+	/* A statement has no use for the former version of a row that it updates. */
 	if (found && !guard && !result->failed &&
-		(want_previous || !result->applied || op->verb == PAXOS_VERB_DELETE))
+		((want_previous && !is_abridged(t, op)) || !result->applied ||
+		 op->verb == PAXOS_VERB_DELETE))
 		result->previous = image_of(apply, t, op, t->found, caller);
-	else if (found && !guard && !result->failed)
+	else if (found && !guard && !result->failed && !is_abridged(t, op))
 		check_without_image(apply, t, op);
 
 	if (is_signed && found && result->applied)

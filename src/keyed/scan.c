@@ -323,6 +323,22 @@ key_of_new_row(PaxosKeyedOp *op, AttrNumber attnum)
 	}
 }
 
+static Bitmapset *
+returned_columns(const List *returning)
+{
+	Bitmapset *returned = NULL;
+	ListCell *lc;
+
+	foreach (lc, returning)
+	{
+		const Expr *expr = lfirst_node(TargetEntry, lc)->expr;
+
+		if (IsA(expr, Var))
+			returned = bms_add_member(returned, ((const Var *) expr)->varattno);
+	}
+	return returned;
+}
+
 /* False: no row can be meant. */
 static bool
 make_op(PaxosKeyedOp *op, PaxosKeyedForm *form, List *values, Relation rel, Relation pk,
@@ -337,6 +353,9 @@ make_op(PaxosKeyedOp *op, PaxosKeyedForm *form, List *values, Relation rel, Rela
 	op->definition = paxos_definition_of(rel, pk);
 	op->verb = form->verb;
 	op->as_record = form->returning;
+	op->abridged = form->verb != PAXOS_VERB_INSERT_NEW;
+	if (op->abridged && op->as_record)
+		op->returned = returned_columns(ps->plan->targetlist);
 	put_row(op, form, values, desc, ps);
 	put_sets(op, form, desc, ps);
 
@@ -369,7 +388,9 @@ columns_bytes(int n, const PaxosColumn *columns)
 static Size
 op_bytes(const PaxosKeyedOp *op)
 {
-	return PAXOS_KEYED_MIN_BYTES + columns_bytes(op->n_key, op->key) +
+	Size returned = op->abridged && op->as_record ? bms_num_members(op->returned) + 1 : 0;
+
+	return PAXOS_KEYED_MIN_BYTES + (returned * sizeof(uint16)) + columns_bytes(op->n_key, op->key) +
 		   columns_bytes(op->n_row, op->row) + columns_bytes(op->n_sets, op->sets) +
 		   columns_bytes(op->n_conditions, op->conditions);
 }
@@ -635,16 +656,8 @@ static TupleDesc
 image_descriptor(Relation rel, const List *returning)
 {
 	TupleDesc desc = CreateTupleDescCopy(RelationGetDescr(rel));
-	Bitmapset *returned = NULL;
-	ListCell *lc;
+	Bitmapset *returned = returned_columns(returning);
 
-	foreach (lc, returning)
-	{
-		const Expr *expr = lfirst_node(TargetEntry, lc)->expr;
-
-		if (IsA(expr, Var))
-			returned = bms_add_member(returned, ((const Var *) expr)->varattno);
-	}
 	for (int i = 0; i < desc->natts; i++)
 	{
 		Form_pg_attribute att = TupleDescAttr(desc, i);
