@@ -763,7 +763,12 @@ get_keyed(PaxosReader *r, PaxosKeyedOp *op, const Verbs *verbs)
 		verb &= ~KEYED_ABRIDGED;
 		op->abridged = true;
 		while (op->as_record && !r->bad && (attnum = (int) paxos_get_uint(r, 2)) != 0)
-			op->returned = bms_add_member(op->returned, attnum);
+		{
+			if (attnum > MaxHeapAttributeNumber)
+				r->bad = true;
+			else
+				op->returned = bms_add_member(op->returned, attnum);
+		}
 	}
 	if ((verb & KEYED_SIGNED) != 0 && r->version >= PAXOS_VERSION_1_2)
 	{

@@ -7,8 +7,10 @@
  */
 #include "postgres.h"
 
+#include "access/htup_details.h"
 #include "lib/stringinfo.h"
 #include "mb/pg_wchar.h"
+#include "nodes/bitmapset.h"
 
 #include "base/compat.h"
 #include "base/settings.h"
@@ -64,6 +66,27 @@ void
 pfree(void *p)
 {
 	free(p);
+}
+
+/* A set of columns is a flag for each. */
+Bitmapset *
+bms_add_member(Bitmapset *a, int x)
+{
+	bool *members = a != NULL ? (bool *) a : palloc0(MaxHeapAttributeNumber + 1);
+
+	members[x] = true;
+	return (Bitmapset *) members;
+}
+
+int
+bms_next_member(const Bitmapset *a, int prevbit)
+{
+	for (int x = prevbit + 1; a != NULL && x <= MaxHeapAttributeNumber; x++)
+	{
+		if (((const bool *) a)[x])
+			return x;
+	}
+	return -2;
 }
 
 char *
