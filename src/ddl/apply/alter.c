@@ -726,7 +726,7 @@ moves_partition(const Node *node)
 {
 	AlterTableType type;
 
-	if (!IsA(node, AlterTableStmt))
+	if (!IsA(node, AlterTableStmt) || ((const AlterTableStmt *) node)->cmds == NIL)
 		return false;
 	type = linitial_node(AlterTableCmd, ((const AlterTableStmt *) node)->cmds)->subtype;
 	return type == AT_AttachPartition || type == AT_DetachPartition;
@@ -847,7 +847,9 @@ local_user_of_rows(const Node *stmt, Oid table)
 {
 	ListCell *lc;
 
-	foreach (lc, IsA(stmt, AlterTableStmt) ? paxos_row_type_uses(table) : NIL)
+	if (!IsA(stmt, AlterTableStmt) || moves_partition(stmt))
+		return NULL;
+	foreach (lc, paxos_row_type_uses(table))
 	{
 		const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
 		int64 id;
@@ -1073,10 +1075,26 @@ trust_bounds(List *statements)
 	}
 }
 
+/*
+ * An index on a partitioned table has this statement once for each partition.  It changes no column or sequence, and an
+ * invalidation of the table would make PostgreSQL read the bounds of all partitions again.  So that is left to the caller.
+ */
+static Oid
+attach_index(const PaxosDdlOp *op, Node *stmt, Oid made)
+{
+	Oid table = paxos_alter_table_named(op, relation_of(stmt), made);
+
+	bind(op, stmt, table, made);
+	run_one(op, stmt, table);
+	CommandCounterIncrement();
+	return table;
+}
+
 List *
 paxos_alter_run(const PaxosDdlOp *op, List *statements, Oid made)
 {
 	List *partners = NIL;
+	List *indexed = NIL;
 	ListCell *lc;
 
 	trust_bounds(statements);
@@ -1103,9 +1121,14 @@ paxos_alter_run(const PaxosDdlOp *op, List *statements, Oid made)
 			continue;
 		if (IsA(stmt, GrantStmt) && OidIsValid(made))
 			apply_statement(op, stmt, made, made);
+		else if (moves_partition(stmt) && ((AlterTableStmt *) stmt)->objtype == OBJECT_INDEX)
+			indexed = list_append_unique_oid(indexed, attach_index(op, stmt, made));
 		else
 			apply_statement(op, stmt, paxos_alter_table_named(op, relation_of(stmt), made), made);
 	}
+	foreach (lc, indexed)
+		CacheInvalidateRelcacheByRelid(lfirst_oid(lc));
+	CommandCounterIncrement();
 	return partners;
 }
 

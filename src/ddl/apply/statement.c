@@ -97,6 +97,25 @@ paxos_ddl_check_schema_names(const PaxosDdlOp *op)
 	}
 }
 
+/* The usual case of the next function, which takes no search: the schema has the same name here.  Else InvalidOid. */
+static Oid
+table_in_same_schema(const PaxosDdlOp *op, const RangeVar *rv, const List *schemas)
+{
+	Oid nsp = rv->schemaname != NULL ? get_namespace_oid(rv->schemaname, true) : InvalidOid;
+	Oid found = get_relname_relid(rv->relname, nsp);
+	Oid indexed = IndexGetRelation(found, true);
+	Oid table = OidIsValid(indexed) ? indexed : found;
+	int64 id = OidIsValid(table) ? paxos_table_id(table) : 0;
+
+	for (int i = 0; id != 0 && i < op->n_tables; i++)
+	{
+		if (op->table_ids[i] == id &&
+			(i >= list_length(schemas) || strcmp(list_nth(schemas, i), rv->schemaname) == 0))
+			return table;
+	}
+	return InvalidOid;
+}
+
 /*
  * The table that has that name, or an index of that name, in a schema of that name: the origin's, if the command has
  * it.  Failing that, in any schema, for one may be called otherwise here.  There is no choice among several: the others
@@ -106,7 +125,10 @@ Oid
 paxos_alter_table_named(const PaxosDdlOp *op, const RangeVar *rv, Oid made)
 {
 	List *schemas = paxos_schema_names_of(op);
+	Oid usual = table_in_same_schema(op, rv, schemas);
 
+	if (OidIsValid(usual))
+		return usual;
 	for (int pass = 0; pass < 4; pass++)
 	{
 		Oid table = InvalidOid;

@@ -322,13 +322,48 @@ paxos_object_check_cycle(int64 id)
 	return changed;
 }
 
+/* Can anything but views need the object, at any depth?  No table or type can then be waiting for it. */
+static bool
+is_needed_beyond_views(const ObjectAddress *object)
+{
+	List *found = paxos_append_address(NIL, object->classId, object->objectId);
+
+	/* PostgreSQL records no dependency on a cast. */
+	if (object->classId == CastRelationId)
+		return true;
+
+	/* The list grows on the way. */
+	for (int i = 0; i < list_length(found); i++)
+	{
+		ListCell *lc;
+
+		CHECK_FOR_INTERRUPTS();
+		foreach (lc, paxos_object_uses(paxos_object_parts(list_nth(found, i))))
+		{
+			const ObjectAddress *user = &((PaxosUse *) lfirst(lc))->user;
+			Oid view =
+				user->classId == RewriteRelationId ? paxos_object_relation(user) : InvalidOid;
+
+			if (get_rel_relkind(view) != RELKIND_VIEW ||
+				paxos_object_id(user->classId, user->objectId) != 0)
+				return true;
+			if (!paxos_has_address(found, RelationRelationId, view))
+				found = paxos_append_address(found, RelationRelationId, view);
+		}
+	}
+	return false;
+}
+
 void
 paxos_object_check_order(int64 id)
 {
 	const PaxosOrderedObject *changed = paxos_object_check_cycle(id);
+	List *affected = NIL;
 	ListCell *lc;
 
-	foreach (lc, changed->late ? paxos_object_ids() : NIL)
+	if (changed->late)
+		affected = is_needed_beyond_views(&changed->address) ? paxos_object_ids() : list_make1(&id);
+	foreach (lc, affected)
 	{
 		int64 other = *(int64 *) lfirst(lc);
 		ObjectAddress object;
