@@ -16,7 +16,7 @@
  * Sharing is safe only if the holder has done nothing under the lock.  That is true of
  *
  *	- a lock proxy, which never touches the table (table_locks/proxy.c);
- *	- a session that is still acquiring the lock, for that table and mode only;
+ *	- a session that is still acquiring the lock, for that table, or batch of tables, and mode only;
  *	- a session that waits for its autocommit DDL, which the learner executes (see stands_alone() in ddl/origin/retry.c);
  * - a session that tries DDL, if the learner only reads or changes rows (table_locks/trial_locks.c).
  *
@@ -72,6 +72,8 @@ typedef struct Entry
 	LOCKMASK shared; /* the learner may share its table locks of these modes */
 	Oid relid;       /* or this one */
 	LOCKMODE mode;
+	int n_batch; /* or that mode on these tables */
+	Oid batch[PAXOS_LOCK_BATCH];
 	bool at_arbiter;
 	bool applies;        /* a parallel apply worker: it shares locks as the learner does */
 	bool admits_readers; /* of either: it shares the lock that it requests with readers, too */
@@ -214,6 +216,20 @@ paxos_bypass_acquiring(Oid relid, LOCKMODE mode, bool at_arbiter)
 }
 
 void
+paxos_bypass_acquiring_batch(const List *relids, LOCKMODE mode)
+{
+	Entry *e = my_entry();
+
+	Assert(list_length(relids) <= PAXOS_LOCK_BATCH);
+	e->mode = mode;
+	for (int i = 0; i < list_length(relids); i++)
+		e->batch[i] = list_nth_oid(relids, i);
+	pg_write_barrier();
+	e->n_batch = list_length(relids);
+	set_active(e, true);
+}
+
+void
 paxos_bypass_modes(LOCKMASK modes)
 {
 	Entry *e = my_entry();
@@ -241,6 +257,7 @@ paxos_bypass_end(void)
 
 	e->shared = 0;
 	e->relid = InvalidOid;
+	e->n_batch = 0;
 	e->at_arbiter = false;
 	e->admits_readers = false;
 	e->tries = false;
@@ -462,6 +479,20 @@ is_locked_for_trial(const Entry *e, Oid relid)
 	return is_tried;
 }
 
+static bool
+is_in_batch(const Entry *e, Oid relid)
+{
+	int n = e->n_batch;
+
+	pg_read_barrier();
+	for (int i = 0; i < n; i++)
+	{
+		if (e->batch[i] == relid)
+			return true;
+	}
+	return false;
+}
+
 LOCKMASK
 paxos_bypass_blocking(const PGPROC *learner, LOCKMODE wanted, const PGPROC *proc, Oid relid,
 					  LOCKMASK held)
@@ -475,7 +506,7 @@ paxos_bypass_blocking(const PGPROC *learner, LOCKMODE wanted, const PGPROC *proc
 		held &= LOCKBIT_OFF(AccessShareLock) & LOCKBIT_OFF(RowShareLock);
 	if (e != NULL)
 		held &= ~e->shared;
-	if (e == NULL || e->relid != relid)
+	if (e == NULL || (e->relid != relid && !is_in_batch(e, relid)))
 		return held;
 	pg_read_barrier();
 	return e->at_arbiter ? held : held & LOCKBIT_OFF(e->mode);

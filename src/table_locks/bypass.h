@@ -21,6 +21,10 @@ extern void paxos_bypass_proxy(px_node origin, uint64 request, bool busy);
 /* The session is acquiring this lock.  First it queues at the arbiter, then on all nodes. */
 extern void paxos_bypass_acquiring(Oid relid, LOCKMODE mode, bool at_arbiter);
 
+/* The same for a batch of locks in one mode, which are requested without queueing. */
+#define PAXOS_LOCK_BATCH 256
+extern void paxos_bypass_acquiring_batch(const List *relids, LOCKMODE mode);
+
 /* The session waits for a command, and holds its table locks of these modes on behalf of that command. */
 #define PAXOS_ALL_LOCK_MODES (~(LOCKMASK) 0)
 extern void paxos_bypass_modes(LOCKMASK modes);
@@ -28,7 +32,7 @@ extern void paxos_bypass_modes(LOCKMASK modes);
 /* The session tries DDL.  The learner gets ahead of its requests, and shares its locks for rows, except for those that it keeps. */
 extern void paxos_bypass_trial(const List *kept, bool keeps_all);
 
-/* Ends any of the last three states.  The learner may still share a lock that it got meanwhile. */
+/* Ends any of the last four states.  The learner may still share a lock that it got meanwhile. */
 extern void paxos_bypass_end(void);
 
 /* The session rebuilds tables on a drained node.  The learner gets ahead of its requests, and waits for its locks. */

@@ -39,9 +39,19 @@
 #include "tables/object.h"
 #include "tables/privileges.h"
 
+/* This and the next functions return a list of PaxosObjectLock. */
+static List *
+lock_of_text(const char *text, LOCKMODE mode, const char *what)
+{
+	PaxosObjectLock *lock = palloc(sizeof(PaxosObjectLock));
+
+	*lock = (PaxosObjectLock){(int64) paxos_text_digest(text), mode, what};
+	return list_make1(lock);
+}
+
 /* An object that this transaction has created is not known to anybody else. */
-static bool
-lock_object(int64 id, LOCKMODE mode)
+static List *
+lock_of_object(int64 id, LOCKMODE mode)
 {
 	ObjectAddress object;
 	int64 altered;
@@ -49,25 +59,24 @@ lock_object(int64 id, LOCKMODE mode)
 
 	if (paxos_number_is_open(id) || !paxos_object_of_id(id, &object, &altered) ||
 		(mode == ShareLock && !paxos_has_any_privilege_on(&object)))
-		return false;
+		return NIL;
 	what = getObjectDescription(&object, true);
-	return what != NULL &&
-		   paxos_lock_at_arbiter((int64) paxos_text_digest(psprintf(INT64_FORMAT, id)), mode, what);
+	return what != NULL ? lock_of_text(psprintf(INT64_FORMAT, id), mode, what) : NIL;
 }
 
-static bool
-lock_qualified_name(const char *qualified)
+static List *
+lock_of_qualified_name(const char *qualified)
 {
 	char *what = psprintf("name %s", qualified);
 
-	return paxos_lock_at_arbiter((int64) paxos_text_digest(what), ExclusiveLock, what);
+	return lock_of_text(what, ExclusiveLock, what);
 }
 
 /* All kinds of objects in a schema share the lock of a name, and so do the overloads of a function. */
-static bool
-lock_name(const char *schema, const char *name)
+static List *
+lock_of_name(const char *schema, const char *name)
 {
-	return name != NULL && lock_qualified_name(quote_qualified_identifier(schema, name));
+	return name != NULL ? lock_of_qualified_name(quote_qualified_identifier(schema, name)) : NIL;
 }
 
 /* The name of an object, as statements have it.  A part that is not given is NULL. */
@@ -93,10 +102,10 @@ split_name(Node *name)
 }
 
 /* The indexes of the constraints among the elements of CREATE TABLE, or the clauses of ALTER TABLE. */
-static bool
-lock_index_names(const char *schema, List *elements)
+static List *
+locks_of_index_names(const char *schema, List *elements)
 {
-	bool acquired = false;
+	List *locks = NIL;
 	ListCell *lc;
 
 	foreach (lc, elements)
@@ -107,47 +116,47 @@ lock_index_names(const char *schema, List *elements)
 
 		if (c != NULL && (c->contype == CONSTR_PRIMARY || c->contype == CONSTR_UNIQUE ||
 						  c->contype == CONSTR_EXCLUSION))
-			acquired |= lock_name(schema, c->conname);
+			locks = list_concat(locks, lock_of_name(schema, c->conname));
 	}
-	return acquired;
+	return locks;
 }
 
 /* The name of a rule, trigger or policy is unique only within its relation. */
-static bool
-lock_name_of_created(Node *stmt)
+static List *
+lock_of_created(Node *stmt)
 {
 	const RangeVar *on = paxos_object_created_on(stmt);
 	ObjectType type;
 	Node *name;
 
 	if (!paxos_object_made_by(stmt, &type, &name))
-		return false;
+		return NIL;
 	if (type != OBJECT_RULE && type != OBJECT_TRIGGER && type != OBJECT_POLICY)
-		return lock_name(split_name(name).schemaname, split_name(name).relname);
-	return lock_qualified_name(psprintf("%s.%s",
-										quote_qualified_identifier(on->schemaname, on->relname),
-										quote_identifier(split_name(name).relname)));
+		return lock_of_name(split_name(name).schemaname, split_name(name).relname);
+	return lock_of_qualified_name(psprintf("%s.%s",
+										   quote_qualified_identifier(on->schemaname, on->relname),
+										   quote_identifier(split_name(name).relname)));
 }
 
 /* The text of a command qualifies all names, except that of a column that stands for its sequence. */
-static bool
-lock_new_names(const PaxosDdlOp *op, Node *stmt)
+static List *
+locks_of_new_names(const PaxosDdlOp *op, Node *stmt)
 {
 	switch (nodeTag(stmt))
 	{
 		case T_CreateStmt:
 		{
 			const CreateStmt *s = (CreateStmt *) stmt;
-			bool acquired = lock_name(s->relation->schemaname, s->relation->relname);
 
-			return lock_index_names(s->relation->schemaname, s->tableElts) || acquired;
+			return list_concat(lock_of_name(s->relation->schemaname, s->relation->relname),
+							   locks_of_index_names(s->relation->schemaname, s->tableElts));
 		}
 		case T_AlterTableStmt:
-			return lock_index_names(((AlterTableStmt *) stmt)->relation->schemaname,
-									((AlterTableStmt *) stmt)->cmds);
+			return locks_of_index_names(((AlterTableStmt *) stmt)->relation->schemaname,
+										((AlterTableStmt *) stmt)->cmds);
 		case T_IndexStmt:
-			return lock_name(((IndexStmt *) stmt)->relation->schemaname,
-							 ((IndexStmt *) stmt)->idxname);
+			return lock_of_name(((IndexStmt *) stmt)->relation->schemaname,
+								((IndexStmt *) stmt)->idxname);
 		case T_RenameStmt:
 		{
 			const RenameStmt *s = (RenameStmt *) stmt;
@@ -155,21 +164,21 @@ lock_new_names(const PaxosDdlOp *op, Node *stmt)
 			/* What has a name within its table only is covered by the table's lock. */
 			if (s->subname != NULL && s->renameType != OBJECT_SCHEMA &&
 				s->renameType != OBJECT_TABCONSTRAINT)
-				return false;
+				return NIL;
 			if (s->relation == NULL)
-				return lock_name(split_name(s->object).schemaname, s->newname);
-			return lock_name(s->relation->schemaname != NULL ? s->relation->schemaname : op->schema,
-							 s->newname);
+				return lock_of_name(split_name(s->object).schemaname, s->newname);
+			return lock_of_name(
+				s->relation->schemaname != NULL ? s->relation->schemaname : op->schema, s->newname);
 		}
 		case T_AlterObjectSchemaStmt:
 		{
 			const AlterObjectSchemaStmt *s = (AlterObjectSchemaStmt *) stmt;
 
-			return lock_name(s->newschema, s->relation != NULL ? s->relation->relname
-															   : split_name(s->object).relname);
+			return lock_of_name(s->newschema, s->relation != NULL ? s->relation->relname
+																  : split_name(s->object).relname);
 		}
 		default:
-			return lock_name_of_created(stmt);
+			return lock_of_created(stmt);
 	}
 }
 
@@ -181,8 +190,8 @@ may_have_new_names(const PaxosDdlOp *op)
 		   op->kind == PAXOS_DDL_CREATE_OBJECT || op->kind == PAXOS_DDL_ALTER_OBJECT;
 }
 
-static bool
-lock_role(const char *name, PaxosRolePart part, LOCKMODE mode)
+static List *
+lock_of_role(const char *name, PaxosRolePart part, LOCKMODE mode)
 {
 	static const char *const parts[] = {[PAXOS_LOCK_OF_MEMBERSHIPS] = "",
 										[PAXOS_LOCK_OF_ATTRIBUTES] = "attributes of ",
@@ -190,7 +199,7 @@ lock_role(const char *name, PaxosRolePart part, LOCKMODE mode)
 	char *what =
 		name != NULL ? psprintf("%srole %s", parts[part], quote_identifier(name)) : "this database";
 
-	return paxos_lock_at_arbiter((int64) paxos_text_digest(what), mode, what);
+	return lock_of_text(what, mode, what);
 }
 
 static bool
@@ -205,8 +214,10 @@ changes_object(const PaxosDdlOp *op, int position)
 
 /* Autocommit DDL need not wait: the slot finds out whether it was tried on outdated definitions. */
 static bool
-finish(bool acquired, bool in_transaction)
+take(const List *locks, bool in_transaction)
 {
+	bool acquired = paxos_lock_at_arbiter(locks);
+
 	if (acquired && in_transaction)
 	{
 		(void) paxos_wait_read_index();
@@ -218,28 +229,29 @@ finish(bool acquired, bool in_transaction)
 bool
 paxos_lock_objects_of_ddl(const PaxosDdlOp *op, bool in_transaction)
 {
-	bool acquired = false;
+	List *locks = NIL;
 	ListCell *lc;
 
 	/* setval() takes effect at once, whether or not its transaction commits. */
 	if (!paxos_locks_tables_everywhere() || op->kind == PAXOS_DDL_RAISE)
 		return false;
 	for (int i = 0; i < op->n_objects; i++)
-		acquired |=
-			lock_object(op->object_ids[i], changes_object(op, i) ? ExclusiveLock : ShareLock);
+		locks =
+			list_concat(locks, lock_of_object(op->object_ids[i],
+											  changes_object(op, i) ? ExclusiveLock : ShareLock));
 	if (in_transaction)
 	{
 		const PaxosDdlOp *parts = paxos_name_parts(op);
 
 		for (int i = 0; i < parts->n_objects; i++)
-			acquired |= lock_object(parts->object_ids[i], ShareLock);
+			locks = list_concat(locks, lock_of_object(parts->object_ids[i], ShareLock));
 	}
 	foreach (lc, paxos_roles_mentioned(op))
-		acquired |=
-			lock_role(NameStr(((PaxosReplicatedRole *) lfirst(lc))->name), 0, AccessShareLock);
+		locks = list_concat(locks, lock_of_role(NameStr(((PaxosReplicatedRole *) lfirst(lc))->name),
+												0, AccessShareLock));
 	foreach (lc, may_have_new_names(op) ? paxos_parse_command_text(op->sql) : NIL)
-		acquired |= lock_new_names(op, lfirst_node(RawStmt, lc)->stmt);
-	return finish(acquired, in_transaction);
+		locks = list_concat(locks, locks_of_new_names(op, lfirst_node(RawStmt, lc)->stmt));
+	return take(locks, in_transaction);
 }
 
 /*
@@ -252,21 +264,21 @@ paxos_lock_own_object(const ObjectAddress *object, bool in_transaction)
 	if (!paxos_locks_tables_everywhere() || object->classId == RelationRelationId ||
 		!has_privs_of_role(GetUserId(), paxos_object_owner(object)))
 		return false;
-	return finish(lock_object(paxos_object_id(object->classId, object->objectId), ExclusiveLock),
-				  in_transaction);
+	return take(lock_of_object(paxos_object_id(object->classId, object->objectId), ExclusiveLock),
+				in_transaction);
 }
 
 void
 paxos_lock_extension_name(const char *name)
 {
 	if (paxos_locks_tables_everywhere())
-		(void) finish(lock_qualified_name(psprintf("of extension %s", quote_identifier(name))),
-					  true);
+		(void) take(lock_of_qualified_name(psprintf("of extension %s", quote_identifier(name))),
+					true);
 }
 
 void
 paxos_lock_role_name(const char *name, PaxosRolePart part, LOCKMODE mode)
 {
 	if (paxos_locks_tables_everywhere())
-		(void) finish(lock_role(name, part, mode), true);
+		(void) take(lock_of_role(name, part, mode), true);
 }

@@ -41,6 +41,12 @@
 #define RELEASE_WAIT_US UINT64CONST(500000)
 
 #define LOCK_SQL "SELECT paxos.lock_table($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11)"
+
+/* Any refusal is greater than the other two answers. */
+#define LOCK_BATCH_SQL                                                                                      \
+	"SELECT pg_catalog.max(paxos.lock_table($1, $2, $3, $4, $5, relation, $7, $8, $9, $10, sequence_of))"   \
+	" FROM ROWS FROM (pg_catalog.unnest($6::pg_catalog.int8[]), pg_catalog.unnest($11::pg_catalog.int4[]))" \
+	" AS batch (relation, sequence_of)"
 #define UNLOCK_SQL "SELECT paxos.unlock_tables($1, $2, $3, $4, $5)"
 
 typedef struct Link
@@ -56,6 +62,12 @@ typedef struct Link
 	bool reused;        /* the proxy has been idle, and may have exited */
 	bool left_out;      /* in this transaction */
 } Link;
+
+typedef struct Argument
+{
+	int64 number;
+	const char *array; /* unless NULL, it is sent instead */
+} Argument;
 
 static Link links[PX_MAX_MEMBERS];
 static bool have_members = false; /* of this transaction */
@@ -162,7 +174,7 @@ paxos_link_members(px_node *nodes)
  */
 
 static bool
-send_call(Link *link, const char *sql, const int64 *arguments, int n)
+send_call(Link *link, const char *sql, const Argument *arguments, int n)
 {
 	PGconn *pg = paxos_conn_libpq(link->conn);
 	char text[8][MAXINT8LEN + 1];
@@ -170,8 +182,8 @@ send_call(Link *link, const char *sql, const int64 *arguments, int n)
 
 	for (int i = 0; i < n; i++)
 	{
-		pg_lltoa(arguments[i], text[i]);
-		params[3 + i] = text[i];
+		pg_lltoa(arguments[i].number, text[i]);
+		params[3 + i] = arguments[i].array != NULL ? arguments[i].array : text[i];
 	}
 	link->unanswered++;
 
@@ -251,14 +263,21 @@ static bool
 send_request(Link *link)
 {
 	const PaxosLockRequest *r = &link->request;
-	int64 arguments[] = {MyProcPid, (int64) r->number, r->relation, (int64) paxos_applied_here(),
-						 r->mode,   r->target,         r->nowait,   r->sequence_of};
+	Argument arguments[] = {{MyProcPid},
+							{(int64) r->number},
+							{r->relation, r->relations},
+							{(int64) paxos_applied_here()},
+							{r->mode},
+							{r->target},
+							{r->nowait},
+							{r->sequence_of, r->sequences_of}};
 
 	if (link->first_request == 0)
 		link->first_request = r->number;
 	link->waiting = true;
 	link->requested_us = paxos_now_us();
-	return send_call(link, LOCK_SQL, arguments, lengthof(arguments));
+	return send_call(link, r->relations != NULL ? LOCK_BATCH_SQL : LOCK_SQL, arguments,
+					 lengthof(arguments));
 }
 
 /* An idle proxy may exit at any time, so its connection gets a second try. */
@@ -426,7 +445,7 @@ await_release(void)
 void
 paxos_link_release(uint64 first, bool catch_up)
 {
-	int64 arguments[] = {(int64) first, catch_up};
+	Argument arguments[] = {{(int64) first}, {catch_up}};
 
 	for (int i = 0; i < PX_MAX_MEMBERS; i++)
 	{

@@ -20,6 +20,10 @@ typedef struct PaxosLockRequest
 	PaxosLockTarget target;
 	bool nowait;
 	AttrNumber sequence_of; /* if not 0, the sequence of this column is locked instead */
+
+	/* Unless NULL, array literals that replace 'relation' and 'sequence_of'.  They must stay until the answer is there. */
+	const char *relations;
+	const char *sequences_of;
 } PaxosLockRequest;
 
 /* The members, this node included, in the order of their numbers.  Returns how many there are. */

@@ -114,7 +114,7 @@ lock_relation(Locking *locking, Oid relid, bool with_children)
 {
 	bool missing = false;
 	bool is_view = get_rel_relkind(relid) == RELKIND_VIEW;
-	ListCell *lc;
+	List *tables;
 
 	check_stack_depth();
 	if (pg_class_aclcheck_ext(relid, locking->role, locking->privileges, &missing) != ACLCHECK_OK)
@@ -124,11 +124,9 @@ lock_relation(Locking *locking, Oid relid, bool with_children)
 	paxos_lock_table(relid, locking->mode, locking->nowait);
 	if (is_view)
 		return lock_view_relations(locking, relid);
-	foreach (lc, with_children ? find_all_inheritors(relid, NoLock, NULL) : list_make1_oid(relid))
-	{
-		paxos_lock_table(lfirst_oid(lc), locking->mode, locking->nowait);
-		locking->locked = lappend_oid(locking->locked, lfirst_oid(lc));
-	}
+	tables = with_children ? find_all_inheritors(relid, NoLock, NULL) : list_make1_oid(relid);
+	paxos_lock_tables(tables, locking->mode, locking->nowait);
+	locking->locked = list_concat(locking->locked, tables);
 	return true;
 }
 
@@ -140,6 +138,29 @@ is_of_kind(Oid relid, char other_kind)
 	return kind == RELKIND_RELATION || kind == RELKIND_PARTITIONED_TABLE || kind == other_kind;
 }
 
+/* Takes those that are free at once.  After a wait, the names and privileges would have to be looked at again. */
+static void
+lock_named_ahead(const Locking *locking, const List *names)
+{
+	List *tables = NIL;
+	ListCell *lc;
+
+	foreach (lc, names)
+	{
+		const RangeVar *name = lfirst(lc);
+		Oid relid = RangeVarGetRelid(name, NoLock, true);
+		bool missing = false;
+
+		if (!is_of_kind(relid, RELKIND_RELATION) ||
+			pg_class_aclcheck_ext(relid, locking->role, locking->privileges, &missing) !=
+				ACLCHECK_OK)
+			break;
+		tables = list_concat(tables, name->inh ? find_all_inheritors(relid, NoLock, NULL)
+											   : list_make1_oid(relid));
+	}
+	paxos_lock_tables_ahead(tables, locking->mode);
+}
+
 /*
  * PostgreSQL accepts tables, and one other kind of relation, which depends on the statement.  While the statement waits, a name
  * can pass to another table.
@@ -149,6 +170,8 @@ lock_named(Locking *locking, List *names, char other_kind)
 {
 	ListCell *lc;
 
+	if (list_length(names) > 1)
+		lock_named_ahead(locking, names);
 	foreach (lc, names)
 	{
 		const RangeVar *name = lfirst(lc);
@@ -179,9 +202,11 @@ paxos_lock_for_lock_table(const LockStmt *stmt, bool top_level)
 	(void) lock_named(&locking, stmt->relations, RELKIND_VIEW);
 }
 
-static void
-lock_sequences(const List *tables)
+/* Their sequences, up to the first that the user does not own. */
+static List *
+sequences_to_restart(const List *tables)
 {
+	List *sequences = NIL;
 	ListCell *lt;
 	ListCell *ls;
 
@@ -190,10 +215,11 @@ lock_sequences(const List *tables)
 		foreach (ls, getOwnedSequences(lfirst_oid(lt)))
 		{
 			if (!PaxosOwnsRelation(lfirst_oid(ls), GetUserId()))
-				return;
-			paxos_lock_table(lfirst_oid(ls), AccessExclusiveLock, false);
+				return sequences;
+			sequences = lappend_oid(sequences, lfirst_oid(ls));
 		}
 	}
+	return sequences;
 }
 
 void
@@ -219,7 +245,7 @@ paxos_lock_for_truncate(const TruncateStmt *stmt)
 		more = list_length(locking.locked) > before;
 	}
 	if (stmt->restart_seqs)
-		lock_sequences(locking.locked);
+		paxos_lock_tables(sequences_to_restart(locking.locked), AccessExclusiveLock, false);
 }
 
 static bool

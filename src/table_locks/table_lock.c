@@ -15,6 +15,9 @@
  * Until then the learners keep working on the table (table_locks/bypass.c).  When the transaction
  * ends, each proxy releases its locks as soon as its node has applied the result.
  *
+ * A statement that needs many locks requests them in batches, and with NOWAIT.  A batch that is refused is released, and
+ * made smaller.  So a session only ever queues for a single lock, while it holds those that precede it.
+ *
  * An object that is no table has no readers or writers to meet, so its lock is taken at the arbiter
  * alone (table_locks/object_lock.c).
  *
@@ -28,6 +31,8 @@
 #include "access/xact.h"
 #include "access/xlog.h"
 #include "catalog/dependency.h"
+#include "catalog/pg_class.h"
+#include "lib/stringinfo.h"
 #include "storage/latch.h"
 #include "storage/lmgr.h"
 #include "storage/proc.h"
@@ -72,6 +77,7 @@ typedef struct TableLock
 	LOCKMODE mode_elsewhere; /* on the other nodes */
 	bool nowait;
 	AttrNumber sequence_of; /* if not 0, relid is the sequence of this column of table 'id' */
+	const char *what;       /* of an object lock, until it is granted */
 	bool granted;
 	bool shared; /* the learner may have got the table since */
 	uint64 first_request;
@@ -162,15 +168,65 @@ lock_deadline(const TableLock *lock)
 	return LockTimeout > 0 && !lock->nowait ? paxos_now_us() + (px_usec) LockTimeout * 1000 : 0;
 }
 
-static PaxosLockAnswer
-lock_at_arbiter(const TableLock *lock, const px_node *nodes, int n, bool nowait)
+/* 'locks' is a single lock or a batch, here and below.  The locks of a batch differ only in what they lock. */
+static PaxosLockRequest
+new_request(const List *locks, LOCKMODE mode, PaxosLockTarget target, bool nowait)
 {
-	PaxosLockTarget target = OidIsValid(lock->relid) ? PAXOS_TARGET_ARBITER : PAXOS_TARGET_OBJECT;
-	PaxosLockRequest request = {++last_request, lock->id, lock->arbiter_mode,
-								target,         nowait,   lock->sequence_of};
-	LOCKTAG tag;
+	const TableLock *first = linitial(locks);
+	PaxosLockRequest request = {++last_request, first->id, mode,
+								target,         nowait,    first->sequence_of};
+	StringInfoData ids;
+	StringInfoData columns;
+	ListCell *lc;
 
-	paxos_bypass_acquiring(lock->relid, lock->mode, true);
+	if (list_length(locks) == 1)
+		return request;
+	initStringInfo(&ids);
+	initStringInfo(&columns);
+	foreach (lc, locks)
+	{
+		const TableLock *lock = lfirst(lc);
+		char before = lock == first ? '{' : ',';
+
+		appendStringInfo(&ids, "%c" INT64_FORMAT, before, lock->id);
+		appendStringInfo(&columns, "%c%d", before, lock->sequence_of);
+	}
+	appendStringInfoChar(&ids, '}');
+	appendStringInfoChar(&columns, '}');
+	request.relations = ids.data;
+	request.sequences_of = columns.data;
+	return request;
+}
+
+static PaxosLockAnswer
+lock_arbiter_here(const List *locks, bool nowait)
+{
+	ListCell *lc;
+
+	foreach (lc, locks)
+	{
+		const TableLock *lock = lfirst(lc);
+		LOCKTAG tag;
+
+		if (OidIsValid(lock->relid))
+			PaxosSetArbiterLockTag(tag, lock->relid);
+		else
+			tag = paxos_object_lock_tag(lock->id);
+		if (lock_here(&tag, lock->arbiter_mode, nowait) == PAXOS_LOCK_BUSY)
+			return PAXOS_LOCK_BUSY;
+	}
+	return PAXOS_LOCK_GRANTED;
+}
+
+static PaxosLockAnswer
+lock_at_arbiter(const List *locks, const px_node *nodes, int n, bool nowait)
+{
+	const TableLock *lock = linitial(locks);
+	PaxosLockTarget target = OidIsValid(lock->relid) ? PAXOS_TARGET_ARBITER : PAXOS_TARGET_OBJECT;
+	PaxosLockRequest request = new_request(locks, lock->arbiter_mode, target, nowait);
+
+	if (list_length(locks) == 1)
+		paxos_bypass_acquiring(lock->relid, lock->mode, true);
 	for (int i = 0; i < n && nodes[i] != paxos_shared->node_id; i++)
 	{
 		PaxosLockAnswer answer;
@@ -181,24 +237,62 @@ lock_at_arbiter(const TableLock *lock, const px_node *nodes, int n, bool nowait)
 		if (answer != PAXOS_LOCK_NO_TABLE)
 			return answer;
 	}
-	if (target == PAXOS_TARGET_OBJECT)
-		tag = paxos_object_lock_tag(lock->id);
-	else
-		PaxosSetArbiterLockTag(tag, lock->relid);
-	return lock_here(&tag, lock->arbiter_mode, nowait);
+	return lock_arbiter_here(locks, nowait);
 }
 
-/* 'shared': the learner may use the table meanwhile. */
-static PaxosLockAnswer
-lock_on_all_nodes(const TableLock *lock, const px_node *nodes, int n, bool shared)
+/* Lets the learner use the tables meanwhile, except under a lock that the transaction has already: it may have changed those. */
+static void
+admit_learner(const List *locks)
 {
-	PaxosLockRequest request = {++last_request,     lock->id,     lock->mode_elsewhere,
-								PAXOS_TARGET_TABLE, lock->nowait, lock->sequence_of};
+	const TableLock *first = linitial(locks);
+	List *relids = NIL;
+	ListCell *lc;
+
+	foreach (lc, locks)
+	{
+		Oid relid = ((TableLock *) lfirst(lc))->relid;
+		LOCKTAG tag;
+
+		SET_LOCKTAG_RELATION(tag, MyDatabaseId, relid);
+		if (!PaxosLockHeldByMe(&tag, first->mode))
+			relids = lappend_oid(relids, relid);
+	}
+	if (list_length(locks) == 1)
+		paxos_bypass_acquiring(first->relid, relids != NIL ? first->mode : NoLock, false);
+	else
+		paxos_bypass_acquiring_batch(relids, first->mode);
+}
+
+static PaxosLockAnswer
+lock_tables_here(const List *locks, bool nowait)
+{
+	ListCell *lc;
+
+	foreach (lc, locks)
+	{
+		const TableLock *lock = lfirst(lc);
+		LOCKTAG tags[2];
+
+		SET_LOCKTAG_RELATION(tags[0], MyDatabaseId, lock->relid);
+		PaxosSetCommandLockTag(tags[1], lock->relid);
+		for (int i = 0; i < lengthof(tags); i++)
+		{
+			if (lock_here(&tags[i], lock->mode, nowait) == PAXOS_LOCK_BUSY)
+				return PAXOS_LOCK_BUSY;
+		}
+	}
+	return PAXOS_LOCK_GRANTED;
+}
+
+static PaxosLockAnswer
+lock_on_all_nodes(const List *locks, const px_node *nodes, int n, bool nowait)
+{
+	const TableLock *lock = linitial(locks);
+	PaxosLockRequest request = new_request(locks, lock->mode_elsewhere, PAXOS_TARGET_TABLE, nowait);
 	PaxosLockAnswer answer;
 	px_usec deadline;
-	LOCKTAG tag;
 
-	paxos_bypass_acquiring(lock->relid, shared ? lock->mode : NoLock, false);
+	admit_learner(locks);
 	for (int i = 0; i < n; i++)
 	{
 		if (nodes[i] != paxos_shared->node_id)
@@ -207,11 +301,7 @@ lock_on_all_nodes(const TableLock *lock, const px_node *nodes, int n, bool share
 	deadline = lock_deadline(lock);
 
 	paxos_bypass_allow_interrupt();
-	SET_LOCKTAG_RELATION(tag, MyDatabaseId, lock->relid);
-	answer = lock_here(&tag, lock->mode, lock->nowait);
-	PaxosSetCommandLockTag(tag, lock->relid);
-	if (answer == PAXOS_LOCK_GRANTED)
-		answer = lock_here(&tag, lock->mode, lock->nowait);
+	answer = lock_tables_here(locks, nowait);
 	(void) paxos_bypass_forbid_interrupt();
 
 	if (answer == PAXOS_LOCK_GRANTED)
@@ -233,7 +323,7 @@ wait_for_learner(TableLock *lock)
 
 /* The learners still share the lock, and so can commit them.  Returns false instead of a wait that is not allowed. */
 static bool
-wait_for_prepared(const TableLock *lock)
+wait_for_prepared(const TableLock *lock, bool nowait)
 {
 	px_usec waited_us = 0;
 	px_slot blocker;
@@ -241,7 +331,7 @@ wait_for_prepared(const TableLock *lock)
 	while (lock->sequence_of == 0 &&
 		   (blocker = paxos_pins_table_blocker(lock->id, lock->mode)) != 0)
 	{
-		if (lock->nowait)
+		if (nowait)
 			return false;
 		paxos_pins_await_lock(blocker, &waited_us);
 	}
@@ -250,52 +340,65 @@ wait_for_prepared(const TableLock *lock)
 
 /* 'came_first', unless NULL, is set to whether the arbiter lock was free. */
 static PaxosLockAnswer
-acquire(TableLock *lock, bool *came_first)
+acquire(const List *locks, bool *came_first)
 {
+	const TableLock *first = linitial(locks);
+	bool nowait = first->nowait || list_length(locks) > 1;
 	px_node nodes[PX_MAX_MEMBERS];
 	int n = paxos_link_members(nodes);
-	PaxosLockAnswer answer = lock_at_arbiter(lock, nodes, n, lock->nowait || came_first != NULL);
-	LOCKTAG tag;
+	PaxosLockAnswer answer = lock_at_arbiter(locks, nodes, n, nowait || came_first != NULL);
+	ListCell *lc;
 
 	if (came_first != NULL)
 		*came_first = answer != PAXOS_LOCK_BUSY;
-	if (answer == PAXOS_LOCK_BUSY && !lock->nowait)
-		answer = lock_at_arbiter(lock, nodes, n, false);
-	if (answer != PAXOS_LOCK_GRANTED || !OidIsValid(lock->relid))
+	if (answer == PAXOS_LOCK_BUSY && !nowait)
+		answer = lock_at_arbiter(locks, nodes, n, false);
+	if (answer != PAXOS_LOCK_GRANTED || !OidIsValid(first->relid))
 		return answer;
 
-	/* Under a lock that it has already, the transaction may have changed the table. */
-	SET_LOCKTAG_RELATION(tag, MyDatabaseId, lock->relid);
-	answer = lock_on_all_nodes(lock, nodes, n, !PaxosLockHeldByMe(&tag, lock->mode));
+	answer = lock_on_all_nodes(locks, nodes, n, nowait);
 	if (answer != PAXOS_LOCK_GRANTED)
 		return answer;
 	(void) paxos_wait_read_index();
-	if (!wait_for_prepared(lock))
-		return PAXOS_LOCK_BUSY;
+	foreach (lc, locks)
+	{
+		if (!wait_for_prepared(lfirst(lc), nowait))
+			return PAXOS_LOCK_BUSY;
+	}
 
 	paxos_bypass_end();
-	wait_for_learner(lock);
-	lock->granted = true;
+	foreach (lc, locks)
+		wait_for_learner(lfirst(lc));
+	foreach (lc, locks)
+		((TableLock *) lfirst(lc))->granted = true;
 	return PAXOS_LOCK_GRANTED;
 }
 
-static TableLock *
-remember(const TableLock *wanted)
+/* Returns the copies that the transaction keeps. */
+static List *
+remember(const List *wanted)
 {
-	MemoryContext old = MemoryContextSwitchTo(TopMemoryContext);
-	TableLock *lock = palloc(sizeof(TableLock));
+	List *copies = NIL;
+	ListCell *lc;
 
-	*lock = *wanted;
-	lock->first_request = last_request + 1;
-	lock->subtransaction = GetCurrentSubTransactionId();
-	table_locks = lappend(table_locks, lock);
-	MemoryContextSwitchTo(old);
-	return lock;
+	foreach (lc, wanted)
+	{
+		MemoryContext old = MemoryContextSwitchTo(TopMemoryContext);
+		TableLock *lock = palloc(sizeof(TableLock));
+
+		*lock = *(const TableLock *) lfirst(lc);
+		lock->first_request = last_request + 1;
+		lock->subtransaction = GetCurrentSubTransactionId();
+		table_locks = lappend(table_locks, lock);
+		MemoryContextSwitchTo(old);
+		copies = lappend(copies, lock);
+	}
+	return copies;
 }
 
-/* One attempt, in a subtransaction, so that it gets the lock on all nodes or on none. */
+/* One attempt, in a subtransaction, so that it gets all the locks on all nodes, or none. */
 static PaxosLockAnswer
-try_to_acquire(const TableLock *wanted, bool *came_first)
+try_to_acquire(const List *wanted, bool *came_first)
 {
 	MemoryContext context = CurrentMemoryContext;
 	ResourceOwner owner = CurrentResourceOwner;
@@ -304,6 +407,7 @@ try_to_acquire(const TableLock *wanted, bool *came_first)
 
 	paxos_fitness_require();
 	BeginInternalSubTransaction(NULL);
+	MemoryContextSwitchTo(context);
 	PG_TRY();
 	{
 		answer = acquire(remember(wanted), came_first);
@@ -433,62 +537,171 @@ report_refusal(PaxosLockAnswer answer, LOCKMODE mode, const char *what)
 					errdetail("The wait for the lock on %s was canceled there.", what)));
 }
 
+/* Does the transaction have to request it? */
+static bool
+is_missing(TableLock *wanted)
+{
+	if (!OidIsValid(wanted->relid))
+		return !is_held(wanted);
+	reclaim(wanted->relid);
+	identify(wanted);
+	return get_rel_relkind(wanted->relid) != '\0' && paxos_is_lockable(wanted->id) &&
+		   !is_held(wanted);
+}
+
+/* Queues for a lock that is missing. */
 static void
-lock_as_wanted(TableLock wanted)
+lock_one(TableLock *wanted)
 {
 	static uint32 wait_event = 0;
-	Oid relid = wanted.relid;
+	Oid relid = wanted->relid;
 	char *name = get_rel_name(relid);
+	List *alone = list_make1(wanted);
 	PaxosLockAnswer answer;
 	int requeues = 0;
 	bool came_first = false;
 
-	reclaim(relid);
-	identify(&wanted);
-	if (name == NULL || !paxos_is_lockable(wanted.id) || is_held(&wanted))
+	if (OidIsValid(relid) && name == NULL)
 		return;
-	answer = try_to_acquire(&wanted, is_upgrade(relid) ? &came_first : NULL);
-	while (answer == PAXOS_LOCK_REQUEUE)
+	answer = try_to_acquire(alone, OidIsValid(relid) && is_upgrade(relid) ? &came_first : NULL);
+	while (answer == PAXOS_LOCK_REQUEUE && OidIsValid(relid))
 	{
 		if (++requeues > MAX_REQUEUES_OF_UPGRADE + (came_first ? 1 : 0) && is_upgrade(relid))
 			break;
 		(void) WaitLatch(MyLatch, WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, REQUEUE_PAUSE_MS,
 						 paxos_wait_event(&wait_event, "PaxosTableLock"));
 		CHECK_FOR_INTERRUPTS();
-		answer = try_to_acquire(&wanted, NULL);
+		answer = try_to_acquire(alone, NULL);
 	}
 	if (answer != PAXOS_LOCK_GRANTED)
-		report_refusal(answer, wanted.mode, psprintf("relation \"%s\"", name));
+		report_refusal(answer, wanted->mode,
+					   OidIsValid(relid) ? psprintf("relation \"%s\"", name) : wanted->what);
 }
 
-static void
-lock_table(Oid relid, LOCKMODE mode, LOCKMODE arbiter_mode, bool nowait)
+/* A sequence is locked only after the rows of its table have been applied (table_locks/proxy.c). */
+static bool
+go_together(const TableLock *a, const TableLock *b)
 {
-	lock_as_wanted((TableLock){0, relid, mode, arbiter_mode, mode, nowait});
+	return a->mode == b->mode && a->arbiter_mode == b->arbiter_mode &&
+		   (get_rel_relkind(a->relid) == RELKIND_SEQUENCE) ==
+			   (get_rel_relkind(b->relid) == RELKIND_SEQUENCE);
+}
+
+/* The missing locks from '*position' on that fit into one batch.  Advances the position past them. */
+static List *
+next_batch(const List *wanted, int *position, int size)
+{
+	List *batch = NIL;
+
+	for (; *position < list_length(wanted) && list_length(batch) < size; ++*position)
+	{
+		TableLock *lock = list_nth(wanted, *position);
+
+		if (!is_missing(lock))
+			continue;
+		if (batch != NIL && !go_together(linitial(batch), lock))
+			break;
+		batch = lappend(batch, lock);
+	}
+	return batch;
+}
+
+/*
+ * Takes the locks in their order.  They are all on relations, or all on objects.  Without 'may_queue', it stops at the first
+ * that is not part of a batch.  Returns whether any lock is new to the transaction.
+ */
+static bool
+lock_in_order(const List *wanted, bool may_queue)
+{
+	int before = list_length(table_locks);
+	int size = PAXOS_LOCK_BATCH;
+	int done = 0;
+
+	while (done < list_length(wanted))
+	{
+		int next = done;
+		List *batch = next_batch(wanted, &next, size);
+		PaxosLockAnswer answer = PAXOS_LOCK_GRANTED;
+
+		if (list_length(batch) > 1)
+			answer = try_to_acquire(batch, NULL);
+		else if (batch == NIL || !may_queue)
+			break;
+		else
+			lock_one(linitial(batch));
+		if (answer == PAXOS_LOCK_GRANTED)
+		{
+			done = next;
+			size = Min(2 * size, PAXOS_LOCK_BATCH);
+		}
+		else
+			size = Max(list_length(batch) / 4, 1);
+	}
+	return list_length(table_locks) > before;
+}
+
+static List *
+want(List *wanted, TableLock lock)
+{
+	TableLock *copy = palloc(sizeof(TableLock));
+
+	*copy = lock;
+	return lappend(wanted, copy);
+}
+
+static List *
+want_tables(const List *relids, LOCKMODE mode, LOCKMODE arbiter_mode, bool nowait)
+{
+	List *wanted = NIL;
+	ListCell *lc;
+
+	if (mode < ShareUpdateExclusiveLock || !paxos_locks_tables_everywhere())
+		return NIL;
+	foreach (lc, relids)
+	{
+		if (OidIsValid(lfirst_oid(lc)))
+			wanted = want(wanted, (TableLock){0, lfirst_oid(lc), mode, arbiter_mode, mode, nowait});
+	}
+	return wanted;
+}
+
+void
+paxos_lock_tables(const List *relids, LOCKMODE mode, bool nowait)
+{
+	(void) lock_in_order(want_tables(relids, mode, mode, nowait), true);
 }
 
 void
 paxos_lock_table(Oid relid, LOCKMODE mode, bool nowait)
 {
-	if (mode >= ShareUpdateExclusiveLock && paxos_locks_tables_everywhere())
-		lock_table(relid, mode, mode, nowait);
+	paxos_lock_tables(list_make1_oid(relid), mode, nowait);
+}
+
+void
+paxos_lock_tables_ahead(const List *relids, LOCKMODE mode)
+{
+	(void) lock_in_order(want_tables(relids, mode, mode, false), false);
+}
+
+/* Two CREATE INDEX on one table would both change its row in paxos.tables. */
+static List *
+want_for_ddl(const List *relids, LOCKMODE mode)
+{
+	return want_tables(relids, mode, mode == ShareLock ? ShareRowExclusiveLock : mode, false);
 }
 
 bool
-paxos_lock_table_for_ddl(Oid relid, LOCKMODE mode)
+paxos_lock_tables_for_ddl(const List *relids, LOCKMODE mode)
 {
-	int before = list_length(table_locks);
-
-	/* Two CREATE INDEX on one table would both change its row in paxos.tables. */
-	if (mode >= ShareUpdateExclusiveLock && paxos_locks_tables_everywhere())
-		lock_table(relid, mode, mode == ShareLock ? ShareRowExclusiveLock : mode, false);
-	return list_length(table_locks) > before;
+	return lock_in_order(want_for_ddl(relids, mode), true);
 }
 
 void
 paxos_lock_to_rebuild(Oid relid, LOCKMODE mode)
 {
-	lock_as_wanted((TableLock){0, relid, mode, Max(mode, ExclusiveLock), ExclusiveLock});
+	TableLock wanted = {0, relid, mode, Max(mode, ExclusiveLock), ExclusiveLock};
+
+	(void) lock_in_order(list_make1(&wanted), true);
 }
 
 void
@@ -518,17 +731,21 @@ paxos_vacuum_has_ended(void)
 }
 
 bool
-paxos_lock_at_arbiter(int64 key, LOCKMODE mode, const char *what)
+paxos_lock_at_arbiter(const List *locks)
 {
-	TableLock wanted = {.id = key, .mode = mode, .arbiter_mode = mode};
-	PaxosLockAnswer answer;
+	List *wanted = NIL;
+	ListCell *lc;
 
-	if (is_held(&wanted))
-		return false;
-	answer = try_to_acquire(&wanted, NULL);
-	if (answer != PAXOS_LOCK_GRANTED)
-		report_refusal(answer, mode, what);
-	return true;
+	foreach (lc, locks)
+	{
+		const PaxosObjectLock *lock = lfirst(lc);
+
+		wanted = want(wanted, (TableLock){.id = lock->key,
+										  .mode = lock->mode,
+										  .arbiter_mode = lock->mode,
+										  .what = lock->what});
+	}
+	return lock_in_order(wanted, true);
 }
 
 /*
@@ -548,12 +765,19 @@ mode_of_reference(const PaxosDdlOp *op, bool in_transaction)
 
 /* A definition can name a table on which the user has no privilege.  That must not block the table's DDL. */
 static void
-lock_reference(int64 table_id, LOCKMODE arbiter_mode)
+lock_references(const PaxosDdlOp *op, LOCKMODE arbiter_mode)
 {
-	Oid relid = paxos_table_relid(table_id);
+	List *wanted = NIL;
 
-	if (paxos_has_any_privilege(relid))
-		lock_table(relid, AccessShareLock, arbiter_mode, false);
+	for (int i = 0; i < op->n_tables; i++)
+	{
+		Oid relid = paxos_table_relid(op->table_ids[i]);
+
+		if (OidIsValid(relid) && paxos_has_any_privilege(relid))
+			wanted =
+				want(wanted, (TableLock){0, relid, AccessShareLock, arbiter_mode, AccessShareLock});
+	}
+	(void) lock_in_order(wanted, true);
 }
 
 bool
@@ -563,24 +787,22 @@ paxos_lock_tables_of_ddl(const PaxosDdlOp *op, bool in_transaction, bool *acquir
 	LOCKMODE reference =
 		paxos_locks_tables_everywhere() ? mode_of_reference(op, in_transaction) : NoLock;
 	int before = list_length(table_locks);
+	List *wanted = NIL;
 	ListCell *lc;
 
 	foreach (lc, locks)
 	{
 		const PaxosDdlLock *lock = lfirst(lc);
 
-		(void) paxos_lock_table_for_ddl(lock->relid, lock->mode);
+		wanted = list_concat(wanted, want_for_ddl(list_make1_oid(lock->relid), lock->mode));
 	}
-	for (int i = 0; reference != NoLock && i < op->n_tables; i++)
-		lock_reference(op->table_ids[i], reference);
-	if (in_transaction && op->kind == PAXOS_DDL_NOTE_OBJECT && paxos_locks_tables_everywhere())
-	{
-		/* The name of a function can include the row type of a table. */
-		const PaxosDdlOp *parts = paxos_name_parts(op);
+	(void) lock_in_order(wanted, true);
+	if (reference != NoLock)
+		lock_references(op, reference);
 
-		for (int i = 0; i < parts->n_tables; i++)
-			lock_reference(parts->table_ids[i], ShareLock);
-	}
+	/* The name of a function can include the row type of a table. */
+	if (in_transaction && op->kind == PAXOS_DDL_NOTE_OBJECT && paxos_locks_tables_everywhere())
+		lock_references(paxos_name_parts(op), ShareLock);
 	*acquired = list_length(table_locks) > before;
 	return locks != NIL;
 }
@@ -598,10 +820,6 @@ paxos_lock_out_writers(px_slot base)
 	if (paxos_queue_defined() > base)
 		return;
 	for (int i = 0; i < set->n_steps; i++)
-	{
-		ListCell *lc;
-
-		foreach (lc, paxos_ddl_certified_tables(&set->steps[i].step.ddl))
-			paxos_lock_table(lfirst_oid(lc), ExclusiveLock, false);
-	}
+		paxos_lock_tables(paxos_ddl_certified_tables(&set->steps[i].step.ddl), ExclusiveLock,
+						  false);
 }

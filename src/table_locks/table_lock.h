@@ -19,8 +19,14 @@ extern bool paxos_holds_locks_everywhere(void);
  */
 extern void paxos_lock_table(Oid relid, LOCKMODE mode, bool nowait);
 
-/* The same for DDL.  Returns whether the lock is new to the transaction. */
-extern bool paxos_lock_table_for_ddl(Oid relid, LOCKMODE mode);
+/* The same for several, in this order. */
+extern void paxos_lock_tables(const List *relids, LOCKMODE mode, bool nowait);
+
+/* Locks as many of the first ones as can be had together, without waiting for any holder.  That only saves round trips. */
+extern void paxos_lock_tables_ahead(const List *relids, LOCKMODE mode);
+
+/* The same as paxos_lock_tables(), for DDL.  Returns whether any lock is new to the transaction. */
+extern bool paxos_lock_tables_for_ddl(const List *relids, LOCKMODE mode);
 
 /*
  * The same for a statement that rewrites the table or its indexes on this node alone.  'mode' is the lock here.  The
@@ -41,11 +47,18 @@ extern void paxos_vacuum_has_ended(void);
  */
 extern bool paxos_lock_tables_of_ddl(const PaxosDdlOp *op, bool in_transaction, bool *acquired);
 
+typedef struct PaxosObjectLock
+{
+	int64 key;
+	LOCKMODE mode;
+	const char *what; /* for messages */
+} PaxosObjectLock;
+
 /*
- * Takes the object lock with that key, for as long as a table lock is held.  Returns false if the transaction has
- * it already.  This node may not have applied yet what the former holders have committed.
+ * Takes these object locks in order, for as long as a table lock is held.  Returns false if the transaction has
+ * them already.  This node may not have applied yet what the former holders have committed.
  */
-extern bool paxos_lock_at_arbiter(int64 key, LOCKMODE mode, const char *what);
+extern bool paxos_lock_at_arbiter(const List *locks);
 
 /* Call before a write set that has lost is proposed again.  May wait for further locks. */
 extern void paxos_lock_out_writers(px_slot base);

@@ -228,12 +228,11 @@ paxos_ddl_lock_tables_before_trial(Oid table, LOCKMODE mode, bool below)
 	px_usec began = paxos_now_us();
 	px_slot defined = paxos_queue_defined();
 	bool acquired;
-	ListCell *lc;
 
 	attempt.locking = true;
-	acquired = paxos_lock_table_for_ddl(table, mode);
-	for_each_from(lc, below ? find_all_inheritors(table, NoLock, NULL) : NIL, 1) acquired |=
-		paxos_lock_table_for_ddl(lfirst_oid(lc), mode);
+	acquired = paxos_lock_tables_for_ddl(list_make1_oid(table), mode);
+	if (below)
+		acquired |= paxos_lock_tables_for_ddl(find_all_inheritors(table, NoLock, NULL), mode);
 	attempt.locking = false;
 	attempt.waited_us += paxos_now_us() - began;
 	return !acquired || paxos_queue_defined() == defined;
