@@ -101,7 +101,7 @@ paxos_ddl_check_schema_names(const PaxosDdlOp *op)
 static Oid
 table_in_same_schema(const PaxosDdlOp *op, const RangeVar *rv, const List *schemas)
 {
-	Oid nsp = rv->schemaname != NULL ? get_namespace_oid(rv->schemaname, true) : InvalidOid;
+	Oid nsp = get_namespace_oid(rv->schemaname, true);
 	Oid found = get_relname_relid(rv->relname, nsp);
 	Oid indexed = IndexGetRelation(found, true);
 	Oid table = OidIsValid(indexed) ? indexed : found;
@@ -125,7 +125,7 @@ Oid
 paxos_alter_table_named(const PaxosDdlOp *op, const RangeVar *rv, Oid made)
 {
 	List *schemas = paxos_schema_names_of(op);
-	Oid usual = table_in_same_schema(op, rv, schemas);
+	Oid usual = rv->schemaname != NULL ? table_in_same_schema(op, rv, schemas) : InvalidOid;
 
 	if (OidIsValid(usual))
 		return usual;
