@@ -125,7 +125,7 @@ Oid
 paxos_alter_table_named(const PaxosDdlOp *op, const RangeVar *rv, Oid made)
 {
 	List *schemas = paxos_schema_names_of(op);
-	Oid usual = rv->schemaname != NULL ? table_in_same_schema(op, rv, schemas) : InvalidOid;
+	Oid usual = table_in_same_schema(op, rv, schemas);
 
 	if (OidIsValid(usual))
 		return usual;
