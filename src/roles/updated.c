@@ -19,7 +19,7 @@
 #include "tables/table.h"
 
 #define NEW_TABLE "database_option"
-#define OBJECTION                                                                        \
+#define OBJECTION                                                               \
 	"SELECT (SELECT 'outdated' WHERE pg_catalog.to_regclass($4::text) IS NULL)" \
 	" FROM (SELECT $1::uuid, $2::int, $3::int) AS sender"
 
@@ -27,7 +27,8 @@
 static char *
 ask(const void *argument)
 {
-	return paxos_version_reached(PAXOS_VERSION_1_5) && OidIsValid(paxos_internal_relid(NEW_TABLE)) &&
+	return paxos_version_reached(PAXOS_VERSION_1_5) &&
+				   OidIsValid(paxos_internal_relid(NEW_TABLE)) &&
 				   paxos_ddl_first_answer(OBJECTION, "paxos." NEW_TABLE) == NULL
 			   ? ""
 			   : NULL;
@@ -49,7 +50,9 @@ void
 paxos_root_require_updated(void)
 {
 	if (!paxos_root_is_updated())
-		ereport(ERROR, (errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("cannot alter a database until all members have version 1.5"),
-						errhint("Finish the upgrade, with ALTER EXTENSION paxos_ext UPDATE on every node.")));
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("cannot alter a database until all members have version 1.5"),
+			 errhint("Finish the upgrade, with ALTER EXTENSION paxos_ext UPDATE on every node.")));
 }

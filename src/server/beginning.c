@@ -92,7 +92,8 @@ admits(int node, int former)
 
 	return s.membership == PAXOS_MEMBER && s.applied > 0 && node == (px_node) node &&
 		   px_config_find(&s.config, (px_node) node) >= 0 &&
-		   (px_config_find(&s.config, (px_node) former) < 0 || is_clone((px_node) node, (px_node) former));
+		   (px_config_find(&s.config, (px_node) former) < 0 ||
+			is_clone((px_node) node, (px_node) former));
 }
 
 /*
