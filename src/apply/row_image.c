@@ -32,6 +32,7 @@
 
 #include "apply/row_image.h"
 #include "tables/object.h"
+#include "values/inner_types.h"
 #include "values/row_json.h"
 #include "values/row_size.h"
 
@@ -162,9 +163,23 @@ paxos_row_image(TupleTableSlot *row, bool as_record, MemoryContext where)
 	return MemoryContextStrdup(where, out.data);
 }
 
+static bool
+contains_row_type(Oid type)
+{
+	ListCell *lc;
+
+	foreach (lc, type >= FirstGenbkiObjectId ? paxos_types_within(type) : NIL)
+	{
+		if (type_is_rowtype(lfirst_oid(lc)))
+			return true;
+	}
+	return false;
+}
+
 /*
  * Of a large string, its length.  The stored size of other values can differ between nodes: an array may have a null bitmap
  * without a null.  So their text decides, and the stored size only saves reading those whose text is far too long.
+ * A composite value is left out.  On some nodes it can have dropped attributes, so its size says nothing about its text.
  */
 static void
 append_abridged(StringInfo out, const FormData_pg_attribute *att, Datum value)
@@ -172,6 +187,8 @@ append_abridged(StringInfo out, const FormData_pg_attribute *att, Datum value)
 	Size stored = att->attlen == -1 ? toast_raw_datum_size(value) : 0;
 	bool is_string = paxos_is_sent_as_stored(att->atttypid);
 
+	if (contains_row_type(att->atttypid))
+		return;
 	if (stored <= ABRIDGED_STORED_BYTES)
 		append_value(out, att->atttypid, value, false);
 	else if (is_string)

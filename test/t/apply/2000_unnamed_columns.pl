@@ -2,6 +2,7 @@
 use strict;
 use warnings;
 use PaxosCluster;
+use PaxosSchema;
 use Test::More;
 
 my $c = PaxosCluster->new(nodes => 3, conf => "autovacuum = off\n");
@@ -39,6 +40,18 @@ is($leader->sql("SELECT count(*) FROM paxos.log WHERE slot > $since AND descript
 my $whole = 'SELECT body, data, list FROM page WHERE id = 1';
 ok($leader->sql($whole) eq $leader->sql('DELETE FROM page WHERE id = 1 RETURNING body, data, list'), 'large values that are returned are whole');
 is($leader->sql('UPDATE page SET views = 2 WHERE id = 3 RETURNING *'), '3|2|||{"a": 1}|{1}', 'all columns');
+$c->await_equal;
+
+# A node that loads a snapshot does not get the bytes of a dropped attribute.
+$leader->sql(<<'SQL');
+SET paxos.ddl = 'all';
+CREATE TYPE document AS (title text, body text);
+CREATE TABLE draft (id int PRIMARY KEY, n int, d document, older document[]) USING paxos;
+INSERT INTO draft SELECT 1, 0, d, ARRAY[d] FROM (SELECT ('a', repeat('x', 20000))::document) AS s (d);
+ALTER TYPE document DROP ATTRIBUTE body;
+SQL
+PaxosSchema::resync($c, $other);
+$leader->sql('UPDATE draft SET n = n + 1 WHERE id = 1');
 $c->await_equal;
 
 my $alarms = q{SELECT count(*) FROM paxos.alarms WHERE alarm = 'divergence'};
