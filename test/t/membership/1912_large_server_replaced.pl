@@ -65,7 +65,7 @@ my @results = map { $n1->finish_sql($_) } @writers;
 is(join(' ', map { $_->{sqlstate} } @results), '00000 00000 00000', 'no writer has had an error');
 for my $i (0 .. $#names)
 {
-	my $query = q{SELECT (SELECT count(*) FROM t), count(*), sum(hashtext(id || md5(v))), (SELECT relacl FROM pg_class WHERE relname = 'big') FROM big};
+	my $query = q{SELECT (SELECT count(*) FROM t), count(*), sum(hashtext(id || md5(v))), (SELECT coalesce(relacl, acldefault('r', relowner)) FROM pg_class WHERE relname = 'big') FROM big};
 	my ($wanted, $got) = map { $_->sql($query, database => $names[$i]) } $n1, $n4;
 	is($got, $wanted, "it has the rows and privileges of $names[$i]");
 	is($got =~ s/\|.*//r, scalar(() = $results[$i]{err} =~ /INFO: .*done/g), '... with each acknowledged write');
