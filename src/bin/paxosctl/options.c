@@ -86,9 +86,10 @@ static const Command commands[] = {
 	{"run", command_run, "[-- ARGUMENT...]", "run a container's server, and form or join a cluster",
 	 "  PAXOS_PEERS=db1,db2,db3 PAXOS_SECRET_FILE=/run/secrets/cluster paxosctl run\n"
 	 "  paxosctl run -- -c max_connections=200      # arguments for postgres\n"},
-	{"probe", command_probe, "[CHECK]", "check a container: startup, liveness or readiness",
+	{"probe", command_probe, "[CHECK]", "check this server: startup, liveness or readiness",
 	 "  paxosctl probe liveness\n"
-	 "  paxosctl probe                # readiness: this node can write\n"},
+	 "  paxosctl probe                # readiness: this node can write\n"
+	 "  paxosctl probe --http 8008    # for a load balancer\n"},
 };
 
 /* One of text, flag, duration and count is set. */
@@ -154,6 +155,8 @@ static const Option option_table[] = {
 	 .flag = &options.rollback_prepared},
 	{"init-command", "PROGRAM", "run", "initializes an empty volume (default: initdb)",
 	 .text = &options.init_command},
+	{"http", "[HOST:]PORT", "probe", "keep running, and answer the checks over HTTP",
+	 .text = &options.http},
 	{"watch", NULL, "status", "repeat every two seconds", .flag = &options.watch, .letter = 'w'},
 	{"dry-run", NULL,
 	 "init invite join replicate config restart drain undrain replace remove leave rejoin recover open transfer renew",

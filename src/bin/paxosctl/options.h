@@ -22,6 +22,7 @@ typedef struct Options
 	const char *database;
 
 	const char *address;
+	const char *http;
 	const char *init_command;
 	const char *listen;
 	const char *name;
