@@ -190,7 +190,7 @@ look_around(void)
 		PaxosMembership now;
 		pg_uuid_t cluster_id;
 
-		paxos_upgrade_script();
+		paxos_upgrade_script(false);
 		StartTransactionCommand();
 		PushActiveSnapshot(GetTransactionSnapshot());
 		paxos_mark_load();
@@ -776,6 +776,8 @@ paxos_learner_main(Datum arg)
 				if (paxos_learner.identity_seen == 0)
 					continue;
 			}
+			if (paxos_learner.attempts > 0 && paxos_learner.retry_at <= paxos_now_us())
+				TRY_WORK(paxos_upgrade_script(true), "could not update the extension", (void) 0);
 			failure_at = paxos_failure_work();
 			busy = load_snapshot(&a);
 			if (busy)

@@ -1,9 +1,10 @@
 /*
  * upgrade.c
- *	  What the learner does about the data of versions before 1.4.
+ *	  What the learner does about the data of earlier versions.
  *
- * With their scripts the node is not loaded (acceptor/node.c): its log and its journal stay untouched, and whatever needs the
+ * With a script before 1.4 the node is not loaded (acceptor/node.c): its log and its journal stay untouched, and whatever needs the
  * cluster gets one error (base/require.c).  At a start the learner updates such a script, and tries again until it succeeds.
+ * The script of 1.4 stays, which keeps a downgrade possible, until the log needs a table that it lacks.
  *
  * Versions 1.2 and 1.3 can also have left nodes different, and only the administrator knows which node is right.  Each node
  * looks at its own catalogs for what may be affected, and an alarm asks for the step (docs/upgrade.md).
@@ -15,6 +16,7 @@
 #include "access/xact.h"
 #include "executor/spi.h"
 #include "fmgr.h"
+#include "utils/guc.h"
 #include "utils/snapmgr.h"
 
 #include "base/alarm.h"
@@ -22,6 +24,7 @@
 #include "base/settings.h"
 #include "base/stand_aside.h"
 #include "base/trial.h"
+#include "base/version.h"
 #include "ddl/apply/not_null.h"
 #include "ddl/deparse/query.h"
 #include "learner/upgrade.h"
@@ -65,14 +68,33 @@ run_scripts(void)
 }
 
 /* An older version that is created while the server runs has been asked for. */
+static bool
+is_due_at_start(void)
+{
+	return paxos_membership_here() == PAXOS_NO_DATABASE && paxos_script_is_outdated();
+}
+
+/* Once the new protocol is in use, there is no way back anyway. */
+static bool
+is_due_when_stuck(void)
+{
+	return !OidIsValid(paxos_internal_relid(PAXOS_UNCHECKED_NOT_NULL)) &&
+		   paxos_version_in_use() >= PAXOS_VERSION_1_5;
+}
+
 void
-paxos_upgrade_script(void)
+paxos_upgrade_script(bool is_stuck)
 {
 	bool is_due;
 
 	StartTransactionCommand();
 	PushActiveSnapshot(GetTransactionSnapshot());
-	is_due = paxos_membership_here() == PAXOS_NO_DATABASE && paxos_script_is_outdated();
+	is_due = is_stuck ? is_due_when_stuck() : is_due_at_start();
+
+	/* A session can hold a lock on a table of the extension while it waits for the log. */
+	if (is_due && is_stuck)
+		(void) set_config_option("lock_timeout", "1s", PGC_SUSET, PGC_S_OVERRIDE, GUC_ACTION_LOCAL,
+								 true, 0, false);
 	if (is_due)
 		PAXOS_WITH_FLAG(paxos_refuses_user_code, false, run_scripts());
 	PopActiveSnapshot();

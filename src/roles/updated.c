@@ -3,7 +3,8 @@
  *	  Whether the root's log can have what version 1.5 has added.
  *
  * Options of databases and verdicts of mixed transactions are stored in tables of the new script.  A member can speak the new
- * protocol before it has that, and its learner would then be stuck.  A member that is down is not asked.
+ * protocol before it has that, and its learner would then have to update the script (learner/upgrade.c).
+ * A member that is down is not asked.
  *
  * State: that this process has found it to be so.
  */

@@ -143,6 +143,22 @@ recover_step(const void *argument)
 static void
 wait_step(const void *argument)
 {
+	PGresult *further = further_databases(server.conn);
+
+	for (int i = 0; i < PQntuples(further); i++)
+	{
+		const char *name = field(further, i, "name");
+
+		if (field_is_true(
+				query_further(server.conn, name,
+							  "SELECT applied = 0 AND (SELECT count(*) FROM paxos.members) > 1 "
+							  "AS is_empty FROM paxos.status",
+							  NO_PARAMETERS),
+				0, "is_empty"))
+			fail(EXIT_ERROR, "This node has no data of it.  The other databases are recovered.",
+				 "Drop it, restore it from a backup, and repeat this command.",
+				 "database \"%s\" is not recovered", one_line(name));
+	}
 	wait_until_caught_up(true);
 }
 

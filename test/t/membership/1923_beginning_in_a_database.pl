@@ -2,6 +2,7 @@
 use strict;
 use warnings;
 use PaxosCluster;
+use PaxosCtl;
 use PaxosServer;
 use Test::More;
 
@@ -99,6 +100,7 @@ $_->kill9 for $n1, $n2;
 $n1->finish_sql($statement);
 kill 'CONT', $learner;
 like($n3->try('SELECT paxos_recover_from_majority_loss(true)')->{err}, qr/database "d" is not recovered/, 'a recovery makes no empty database');
+ctl_fails($n3, ['recover'], 1, qr/database "d" is not recovered/, '... and paxosctl fails');
 is($n3->try('DROP DATABASE d')->{err}, '', '... and it can be dropped');
 
 done_testing();

@@ -55,8 +55,8 @@ $n3->stop;
 $c->await_followers;
 is($n1->sql($put), 't', 'while it is down, a key can have a time to live');
 $n3->start;
-$n3->poll_sql("SELECT stuck_why ~ 'kv_expiry is missing' FROM paxos.status");
-$n3->sql($update);
+$n3->poll_sql("SELECT extversion FROM pg_extension WHERE extname = 'paxos_ext'", $PaxosCluster::EXTENSION);
+pass('it updates its script when the log needs that');
 $n3->poll_sql("SELECT paxos_kv_get('brief') IS NULL");
 write_everywhere('and it has expired');
 

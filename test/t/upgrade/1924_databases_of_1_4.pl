@@ -75,4 +75,12 @@ $n1->sql('ALTER EXTENSION paxos_ext UPDATE');
 $n1->fails('BEGIN; CREATE ROLE early; UPDATE t SET n = 1; COMMIT', '0A000', qr/Not all members/, 'a mixed transaction waits for the script on all nodes', @old);
 $n1->fails('ALTER DATABASE old CONNECTION LIMIT 9', '0A000', qr/all members/, 'and so do options');
 
+$n2->sql('ALTER EXTENSION paxos_ext UPDATE');
+$n3->stop;
+$c->await_followers;
+$n1->sql('ALTER DATABASE old CONNECTION LIMIT 9');
+$n3->start;
+$n3->poll_sql(q{SELECT datconnlimit FROM pg_database WHERE datname = 'old'}, 9);
+is($n3->sql(q{SELECT extversion FROM pg_extension WHERE extname = 'paxos_ext'}), $PaxosCluster::EXTENSION, 'a member that was down updates its script for them');
+
 done_testing();
