@@ -59,9 +59,14 @@ SQL
 	update => "BEGIN;\nUPDATE event SET seen = true WHERE batch = :batch;\nCOMMIT;\n",
 	delete => "BEGIN;\nDELETE FROM event WHERE batch = :batch;\nCOMMIT;\n",
 	lock => "\\set w random(1, $WAREHOUSES)\n\\set i random(1, $ITEMS)\nBEGIN;\nUPDATE stock SET quantity = 0 WHERE w = :w AND i = :i;\nROLLBACK;\n",
-	busy => "BEGIN;\nSELECT count(*) FROM (SELECT FROM other FOR UPDATE) t;\nROLLBACK;\n");
+	busy => "BEGIN;\nSELECT count(*) FROM (SELECT FROM other FOR UPDATE) t;\nROLLBACK;\n",
+	write => "INSERT INTO event (batch) VALUES (0);\n");
+
+# As Percona's sysbench-tpcc does it.
+$scripts{locking} = $scripts{order} =~ s/^UPDATE (\w+) SET .* (WHERE w = :w AND \w+ = :\w+)/SELECT FROM $1 $2 FOR UPDATE;\n$&/mgr;
 my @cases = (
 	[ order => 8, 'a new order' ],
+	[ locking => 8, 'the same with `FOR UPDATE` before each `UPDATE`' ],
 	[ insert => 1, '`INSERT` of 100 rows' ],
 	[ update => 1, '`UPDATE` of 100 rows' ],
 	[ delete => 1, '`DELETE` of 100 rows' ]);
@@ -106,11 +111,11 @@ sub run_client
 
 sub start_busy_client
 {
-	my ($node) = @_;
+	my ($node, $name, $clients) = @_;
 	my $pid = fork // die "fork: $!\n";
 	return $pid if $pid;
 	open STDOUT, '>', '/dev/null' or POSIX::_exit(127);
-	exec $PGBENCH, qw(-n -R 50 -T 600 -f), "$ENV{PAXOS_WORK}/busy.sql", $node->conninfo or POSIX::_exit(127);
+	exec $PGBENCH, qw(-n -T 600 -c), $clients, '-R', 50 * $clients, '-f', "$ENV{PAXOS_WORK}/$name.sql", $node->conninfo or POSIX::_exit(127);
 }
 
 # The milliseconds of each case, or false if the lock manager has moved.
@@ -120,7 +125,7 @@ sub try_turn
 	my ($c, $delay_ms) = @_;
 	my $leader = $c->await_leader;
 	my ($far) = grep { $_ != $leader } $c->nodes;
-	my $busy = start_busy_client($leader);
+	my @busy = (start_busy_client($leader, 'busy', 1), $ENV{WRITER} ? start_busy_client($leader, 'write', 4) : ());
 	my $is_manager = sub { $far->sql('SELECT paxos.row_lock_manager()') == $leader->id };
 	my (%ms, $stayed);
 	my $done = eval {
@@ -133,8 +138,8 @@ sub try_turn
 		1;
 	};
 	my $error = $@;
-	kill 'TERM', $busy;
-	waitpid $busy, 0;
+	kill 'TERM', @busy;
+	waitpid $_, 0 for @busy;
 	die $error if !$done;    ## no critic (RequireCarping)
 	return $stayed && \%ms;
 }

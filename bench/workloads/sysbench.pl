@@ -71,7 +71,7 @@ sub cluster
 
 sub process_us { my ($pid) = @_; return (PaxosCluster::slurp_line("/proc/$pid/schedstat") =~ /^(\d+)/ ? $1 : 0) / 1000; }
 
-# Of the processes that apply changes, and of all processes, including the backends that have ended.
+# Of the processes that apply changes, of each server, and of all.  It includes the backends that have ended.
 sub processor_us
 {
 	my ($system) = @_;
@@ -79,12 +79,13 @@ sub processor_us
 	for my $server (@{ $system->{servers} })
 	{
 		my @stat = split ' ', PaxosCluster::slurp_line("/proc/$server->{pid}/stat");
-		$us{all} += ($stat[15] + $stat[16]) * 1e6 / POSIX::sysconf(POSIX::_SC_CLK_TCK());
+		my $own = ($stat[15] + $stat[16]) * 1e6 / POSIX::sysconf(POSIX::_SC_CLK_TCK());
 		for my $pid ($server->pids)
 		{
-			$us{all} += process_us($pid);
+			$own += process_us($pid);
 			$us{apply} += process_us($pid) if PaxosCluster::slurp_line("/proc/$pid/cmdline") =~ /paxos learner|startup/;
 		}
+		$us{all} += $us{"server $server->{port}"} = $own;
 	}
 	return %us;
 }
@@ -140,8 +141,29 @@ sub apply_rate
 	return sum0($said =~ /transactions: +(\d+)/g) * 1e6 / (process_us($worker) - $before);
 }
 
-my %known = map { $_ => 1 } @WORKLOADS, 'apply';
-my @wanted = @ARGV ? @ARGV : (@WORKLOADS, 'apply');
+# On machines of their own, the server that needs the most processor time for a transaction sets the limit.
+sub compare_busiest
+{
+	my ($systems, $workload) = @_;
+	my %us;
+	for my $system (map { shuffle @$systems } 1 .. $ROUNDS)
+	{
+		my $turn = turn($system, $workload, 'all', $CLIENTS);
+		push @{ $us{$system} }, max(map { $turn->{$_} } grep { /^server/ } keys %$turn);
+	}
+	my ($primary, @others) = @$systems;
+	for my $system (@others)
+	{
+		my @ratios = map { $us{$primary}[$_] / $us{$system}[$_] } 0 .. $ROUNDS - 1;
+		printf "| oltp_%s | %s | %.0f | %.0f | %.2f | %.2f to %.2f |\n", $workload, $system->{name}, (map { quantile(0.5, @{ $us{$_} }) } $primary, $system),
+		  quantile(0.5, @ratios), min(@ratios), max(@ratios);
+	}
+	return;
+}
+
+my @PARTS = (@WORKLOADS, qw(apply busiest));
+my %known = map { $_ => 1 } @PARTS;
+my @wanted = @ARGV ? @ARGV : @PARTS;
 $known{$_} or die "no part is called $_\n" for @wanted;
 my @systems = (postgres(), cluster('paxos_ext'));
 for my $build (glob "$ENV{PAXOS_WORK}/builds/*")
@@ -150,10 +172,12 @@ for my $build (glob "$ENV{PAXOS_WORK}/builds/*")
 	push @systems, cluster("paxos_ext $name", readlink $build);
 }
 
-print "$TABLES tables of $ROWS rows\n\n",
-  "| workload | clients | system | at | per second | ratio | range | processor time, us | of that, apply |\n",
-  "| --- | ---: | --- | --- | ---: | ---: | --- | ---: | ---: |\n";
-for my $workload (grep { $_ ne 'apply' } @wanted)
+my @workloads = grep { !/^(?:apply|busiest)$/ } @wanted;
+print "$TABLES tables of $ROWS rows\n";
+print "\n| workload | clients | system | at | per second | ratio | range | processor time, us | of that, apply |\n",
+  "| --- | ---: | --- | --- | ---: | ---: | --- | ---: | ---: |\n"
+  if @workloads;
+for my $workload (@workloads)
 {
 	compare(\@systems, $workload, 1, qw(leader follower));
 	compare(\@systems, $workload, $CLIENTS, qw(leader all));
@@ -165,4 +189,9 @@ if (grep { $_ eq 'apply' } @wanted)
 	{
 		printf "| oltp_%s | %.0f |\n", $workload, quantile(0.5, map { apply_rate($systems[1], $workload) } 1 .. $ROUNDS);
 	}
+}
+if (grep { $_ eq 'busiest' } @wanted)
+{
+	print "\n| workload | system | PostgreSQL's primary, us | busiest node, us | ratio | range |\n| --- | --- | ---: | ---: | ---: | --- |\n";
+	compare_busiest(\@systems, $_) for qw(point_select read_write write_only);
 }
