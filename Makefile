@@ -86,7 +86,7 @@ DOCS := $(patsubst $(here)%,%,$(sort $(wildcard $(here)docs/*.md $(here)docs/*.s
 # The programs to which it links.
 EXAMPLES := $(sort $(wildcard $(here)docs/examples/*.*))
 
-# What load balancers, Prometheus and Grafana are given, beside it.
+# What Prometheus and Grafana are given, beside it.
 MONITORING := $(sort $(wildcard $(here)monitoring/*))
 
 # The program paxosctl, which is a client: none of its files is part of the extension.
@@ -138,8 +138,7 @@ installcheck:
 install: install-monitoring
 install-monitoring:
 	$(MKDIR_P) '$(DESTDIR)$(docdir)/$(docmoduledir)/monitoring'
-	$(INSTALL_DATA) $(filter %.yml %.json,$(MONITORING)) '$(DESTDIR)$(docdir)/$(docmoduledir)/monitoring/'
-	$(INSTALL_SCRIPT) $(filter-out %.yml %.json,$(MONITORING)) '$(DESTDIR)$(docdir)/$(docmoduledir)/monitoring/'
+	$(INSTALL_DATA) $(MONITORING) '$(DESTDIR)$(docdir)/$(docmoduledir)/monitoring/'
 .PHONY: install-monitoring
 
 # The manual's table of contents, beside the pages to which it links.
@@ -158,7 +157,7 @@ install-examples:
 
 all: $(PAXOSCTL)
 $(PAXOSCTL): $(PAXOSCTL_OBJS)
-	$(CC) $(CFLAGS) $^ $(LDFLAGS) $(LDFLAGS_EX) $(libpq) -lssl -lcrypto -o $@
+	$(CC) $(CFLAGS) $^ $(LDFLAGS) $(LDFLAGS_EX) $(libpq) -lssl -lcrypto -lmicrohttpd -o $@
 $(PAXOSCTL_OBJS): $(wildcard $(srcdir)/$(PAXOSCTL_DIR)/*.h $(srcdir)/$(PAXOSCTL_DIR)/*/*.h) $(srcdir)/paxos_ext.control src/built_for
 $(PAXOSCTL_OBJS): override CPPFLAGS += -iquote $(srcdir:%/=%)/$(PAXOSCTL_DIR) -DPAXOS_EXT_VERSION='"$(default_version)"'
 default_version := $(shell sed -n "s/^default_version = '\(.*\)'/\1/p" $(srcdir)/paxos_ext.control)

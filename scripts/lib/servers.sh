@@ -12,21 +12,21 @@ fi
 
 # from_conda_forge NAME PACKAGE...: installs them in SERVERS/NAME.  False where that cannot be, and says why.
 from_conda_forge() (
-	local conda prefix=$SERVERS/$1
+	local conda action=create prefix=$SERVERS/$1
 	umask 022
 	mkdir -p "$SERVERS" && exec 9>"$prefix.lock" && flock 9 || return 1
-	[ ! -e "$prefix/complete" ] || return 0
+	[ "$(cat "$prefix/complete" 2>/dev/null)" != "${*:2}" ] || return 0
 	for conda in micromamba mamba conda ''; do ! command -v "$conda" >/dev/null || break; done
-	rm -rf "$prefix"
+	if [ -e "$prefix/complete" ]; then action=install; else rm -rf "$prefix"; fi
 	if [ -z "$conda" ]; then
 		say "left out: ${*:2} is not installed, and there is no micromamba, mamba or conda to get it with."
-	elif ! timeout 600 "$conda" create -y -q -p "$prefix" --override-channels -c conda-forge "${@:2}" >"$prefix.log" 2>&1; then
+	elif ! timeout 600 "$conda" "$action" -y -q -p "$prefix" --override-channels -c conda-forge "${@:2}" >"$prefix.log" 2>&1; then
 		say "left out: $conda could not get ${*:2} from conda-forge:"
 		tail -5 "$prefix.log"
 	else
-		touch "$prefix/complete"
+		say "${*:2}" >"$prefix/complete"
 	fi
-	[ -e "$prefix/complete" ]
+	[ "$(cat "$prefix/complete" 2>/dev/null)" = "${*:2}" ]
 )
 
 is_server() {			# pg_config
@@ -58,7 +58,7 @@ find_server() {			# major version, or the path of a pg_config
 		PG_CONFIG=/usr/lib/postgresql/$1/bin/pg_config
 	else
 		[[ $1 == [1-9][0-9] ]] || die "$1 is neither a major version of PostgreSQL nor the path of a pg_config"
-		from_conda_forge "$1" "postgresql=$1" lz4-c || return 1
+		from_conda_forge "$1" "postgresql=$1" lz4-c libmicrohttpd || return 1
 		PG_CONFIG=$SERVERS/$1/bin/pg_config
 	fi
 	find_compiler

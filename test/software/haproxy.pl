@@ -1,15 +1,14 @@
-# The health checks of docs/monitoring.md as they stand there: HAProxy leads clients to nodes that are ready
+# The health checks of docs/clients.md and docs/monitoring.md as they stand there: HAProxy leads clients to nodes that are ready
 # for writes, and a readiness probe for Kubernetes.
 use strict;
 use warnings;
 use FindBin;
 use lib $FindBin::RealBin;
+use Balancer;
 use PaxosCluster;
 use Test::More;
-use Watched;
 
 plan skip_all => 'HAProxy is not installed' if !-x '/usr/sbin/haproxy';
-$ENV{PATH} .= ':/usr/sbin';
 my $page = PaxosCluster::Node::slurp("$FindBin::RealBin/../../docs/monitoring.md");
 
 my $c = PaxosCluster->new(nodes => 3, relay => 1, database => 'app');
@@ -28,19 +27,7 @@ sub ready
 ok(ready($_), "node $_->{number} is ready") for $c->nodes;
 
 # ---- HAProxy ----------------------------------------------------------------------------------------------------
-my ($conf) = $page =~ /^```\n(global\n.*?)^```/ms or die "there is no haproxy.cfg in docs/monitoring.md\n";
-my $port = PaxosCluster::free_port();
-my $dir = "$c->{dir}/haproxy";
-mkdir $dir;
-$conf =~ s/127\.0\.0\.1:5000/127.0.0.1:$port/;
-$conf =~ s/^( +server db(\d)) 10\.0\.0\.\d:5432$/"$1 127.0.0.1:" . $c->node($2)->{port}/mge;
-system('cp', "$FindBin::RealBin/../../monitoring/haproxy-check", $dir) == 0 or die;
-chmod 0755, "$dir/haproxy-check";
-$conf =~ s{/usr/local/bin/}{$dir/};
-$conf =~ s{path "}{path "$PaxosCluster::BINDIR:};
-unlike($conf, qr/10\.0\.0/, 'each server has its address here');
-Watched::spew("$dir/haproxy.cfg", "defaults\n    timeout connect 5s\n    timeout client 1m\n    timeout server 1m\n$conf");
-Watched::launch("$dir/log", sub { exec 'haproxy', '-f', "$dir/haproxy.cfg" });
+my $port = Balancer::start($c, $c->nodes);
 
 # To whom it leads now: as many clients as it takes to have seen all.
 my $front = bless { %$n1, port => $port }, ref $n1;

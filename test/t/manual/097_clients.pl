@@ -1,5 +1,5 @@
 # The commands of docs/clients.md, on three nodes.  (Its Python is carried out by
-# test/software/django.pl.)
+# test/software/django.pl, and HAProxy's configuration by test/software/haproxy.pl.)
 use strict;
 use warnings;
 use FindBin;
@@ -8,7 +8,7 @@ use Test::More;
 
 my $page = PaxosCluster::Node::slurp("$FindBin::RealBin/../../../docs/clients.md");
 my @blocks = map { [ $_ =~ /\A(\w*)\n(.*)\z/s ] } $page =~ /^```(.*?\n)^```$/msg;
-@blocks = grep { $_->[0] ne 'python' } @blocks;
+@blocks = grep { $_->[0] !~ /^(?:python|haproxy)$/ } @blocks;
 
 # The next block, which has this in it.
 sub block

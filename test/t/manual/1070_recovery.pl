@@ -1,5 +1,5 @@
 # Every block of recovery.md, carried out on the cluster that installation.md forms: with paxosctl,
-# and with a replicated database.
+# and with a replicated server.
 use strict;
 use warnings;
 use File::Path qw(make_path remove_tree);
@@ -22,6 +22,16 @@ $db1->sql(q{CREATE SCHEMA shop AUTHORIZATION web; CREATE TABLE shop.orders (id s
 my $contents = q{TABLE seat ORDER BY id; SELECT count(*), md5(string_agg(o::text, ',' ORDER BY id)) FROM shop.orders o; SELECT paxos_kv_get('colour');
 	SELECT pg_get_indexdef('shop.by_item'::regclass), relacl, rolpassword FROM pg_class, pg_authid WHERE relname = 'seat' AND rolname = 'web'};
 my $expected = $db1->sql($contents);
+
+# The same for the other databases, with what belongs to a database itself.
+my @others = ('wiki', 'postgres', q{it's a=b});
+sub in_others
+{
+	my ($n) = @_;
+	return join "\n", $n->sql(q{SELECT datname, datdba::regrole, has_database_privilege('public', oid, 'CONNECT'), datcollate, shobj_description(oid, 'pg_database'),
+		(SELECT setconfig FROM pg_db_role_setting WHERE setdatabase = d.oid AND setrole = 'web'::regrole) FROM pg_database d WHERE datname IN ('app', 'wiki') ORDER BY 1}),
+	  map { psql($n, $_, 'TABLE page') } @others;
+}
 
 sub is_member
 {
@@ -114,12 +124,19 @@ is_member($db4, 'a promoted standby');
 is($db4->sql(q{TABLE ordinary; SELECT string_agg(name, ' ' ORDER BY name) FROM paxos.members}), "7\ndb2 db3 db4", 'with its local table, in place of db1');
 
 # ---- a majority is lost ----
+$db2->sql(q{CREATE DATABASE wiki OWNER web TEMPLATE template0 LOCALE 'POSIX'; CREATE DATABASE "it's a=b"});
+$db2->sql("REVOKE CONNECT ON DATABASE $_ FROM PUBLIC; COMMENT ON DATABASE $_ IS 'ours'; ALTER ROLE web IN DATABASE $_ SET work_mem = '5MB'") for qw(app wiki);
+psql($db2, $_, 'CREATE TABLE page AS SELECT current_database()::text AS title') for @others;
+my $others = in_others($db2);
 $manual->run('pg_dumpall');
+$db2->sql('DROP DATABASE wiki');
+$manual->run('wiki.dump');
+is(in_others($db3), $others, 'a dropped database is back');
 $_->kill9 for $db3, $db4;
 $db2->poll_sql('SELECT count(*) FROM paxos.members WHERE connected AND NOT self', 0);
 like($manual->attempt("paxosctl recover\n")->{err}, qr/may lack.*would be kept.*--accept-loss/s, 'a survivor says what it would keep');
 is($db2->sql('SELECT voters FROM paxos.status'), 3, 'and changes nothing');
-$manual->run("--accept-loss\n");
+$manual->run("root\npaxosctl recover --accept-loss\n");
 is_member($db2, 'alone');
 $db3->start;
 $manual->run($_) for 'paxosctl leave', "paxosctl invite\n", 'paxosctl join --address';
@@ -128,10 +145,11 @@ is_member($db3, 'an old member in the new cluster');
 # ---- all servers are lost ----
 $db2->kill9;
 $manual->erase($_) for $db1, $db3;
-$manual->run($_) for 'paxosctl init', 'pg_restore --exit-on-error';
+$manual->run($_) for 'paxosctl init', 'psql -X -f roles.sql';
 $manual->run("paxosctl invite\n", on => 'db1');
 $manual->run('paxosctl join --address');
 for my $n ($db1, $db3) { is_member($n, "db$n->{number} of the restored cluster") }
+is(in_others($_), $others, "db$_->{number} has all databases, with their properties") for $db1, $db3;
 my $highest = $db1->sql('SELECT max(id) FROM shop.orders');
 cmp_ok($_->sql('INSERT INTO shop.orders DEFAULT VALUES RETURNING id'), '>', $highest++, 'the sequence continues after the rows') for $db1, $db3;
 is($db3->sql(q{SELECT count(*) FROM paxos.replicated_role WHERE rolname = 'web'}), 1, 'the restored role is replicated');
@@ -140,8 +158,10 @@ is($db3->sql(q{SELECT count(*) FROM paxos.replicated_role WHERE rolname = 'web'}
 $manual->erase($db4);
 $manual->run('plain.list');
 is($db4->sql($contents =~ s/SELECT paxos_kv_get.*;//r), $expected =~ s/"blue"\n//r, 'a plain server has the data');
+is(in_others($db4), $others, '... of all databases');
 is($db4->sql(q{SELECT count(*) FROM pg_am WHERE amname = 'paxos'}), 0, 'without the extension');
 
 $manual->take($_) for 'cron.d', '--type=time', '--force restore';    # 1343_pgbackrest.pl carries them out
+$manual->take($_) for 'export PGBACKREST', 'db2 restore', "postgres\npaxosctl recover";    # and 2081_containers.pl these
 $manual->all_were_run;
 done_testing;

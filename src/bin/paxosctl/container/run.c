@@ -3,8 +3,8 @@
  *	  paxosctl run: the first process of a container.
  *
  * It prepares the volume (volume.c), starts the server, and lives as long as that does.  It never
- * connects: one child makes the server a member (peers.c), and another drains it.  So nothing that
- * hangs can keep it from stopping the server.
+ * connects: one child makes the server a member (peers.c), one answers load balancers (http.c), and
+ * another drains it.  So nothing that hangs can keep it from stopping the server.
  *
  * Signals are blocked from the start.  One that arrives during the initialization takes effect after
  * it, and the volume stays usable.
@@ -20,6 +20,7 @@
 #include "variables.h"
 #include "drain.h"
 #include "files.h"
+#include "http.h"
 #include "login.h"
 #include "peers.h"
 #include "report.h"
@@ -34,6 +35,9 @@
 static pid_t postmaster;
 static pid_t joiner;
 static pid_t drainer;
+static pid_t http_server;
+
+static int http_socket;
 
 static bool has_started;
 static bool is_stopping;
@@ -103,6 +107,16 @@ start_server(void)
 		become_program(command);
 }
 
+/* The pause is for one that fails again and again. */
+static void
+start_http_server(unsigned pause_seconds)
+{
+	if ((http_server = start_child(SIGKILL)) != 0)
+		return;
+	sleep(pause_seconds);
+	serve_http(http_socket);
+}
+
 /* The joiner has changed settings (databases.c), or found that the cluster's database has another name (peers.c). */
 static void
 restart_if_asked(void)
@@ -115,6 +129,8 @@ restart_if_asked(void)
 		return;
 	if (is_renamed)
 		container.database = container.former_database;
+	if (is_renamed && http_server != 0)
+		kill(http_server, SIGKILL); /* its successor has the new name */
 	is_restarting = true;
 	kill(postmaster, SIGINT);
 }
@@ -141,6 +157,8 @@ reap_children(void)
 			joiner = 0;
 			restart_if_asked();
 		}
+		if (child == http_server)
+			start_http_server(1);
 		if (child == drainer)
 		{
 			drainer = 0;
@@ -165,6 +183,11 @@ command_run(void)
 	read_secret();
 	prepare_volume();
 	unsetenv("POSTGRES_PASSWORD");
+	if (container.http.port != 0)
+	{
+		http_socket = listen_for_http(container.http);
+		start_http_server(0);
+	}
 	start_server();
 
 	for (;;)

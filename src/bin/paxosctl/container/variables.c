@@ -16,6 +16,7 @@
 #include "cluster.h"
 #include "variables.h"
 #include "files.h"
+#include "http.h"
 #include "options.h"
 #include "report.h"
 
@@ -212,6 +213,8 @@ read_container_variables(void)
 	read_peers();
 	find_self();
 	read_drain_timeout();
+	if (variable("PAXOS_HTTP") != NULL)
+		container.http = parse_http_address(trimmed(variable("PAXOS_HTTP")), "PAXOS_HTTP");
 	(void) addresses_in_variable("PAXOS_SERVICE_NAMES");
 }
 

@@ -30,6 +30,7 @@ typedef struct Container
 	const Address *self; /* one of them */
 	const char *peers_text;
 	long drain_seconds;
+	Address http; /* where to answer the checks; the port is 0 for nowhere */
 } Container;
 
 extern Container container;
