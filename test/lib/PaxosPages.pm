@@ -18,13 +18,13 @@ package PaxosPages;
 use strict;
 use warnings;
 
-use FindBin;
+use File::Basename qw(dirname);
 use List::Util qw(uniq);
 use PaxosCtl;
 use PaxosManual;
 use Test::More;
 
-my $docs = "$FindBin::RealBin/../../../docs";
+my $docs = dirname(__FILE__) . '/../../docs';
 
 sub new
 {

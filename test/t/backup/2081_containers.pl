@@ -76,7 +76,7 @@ for my $number (1 .. 3)
 	spew("$n->{dir}/bin/hostname", "#!/bin/sh\necho db$number\n");
 	chmod 0755, "$dir/init", "$n->{dir}/bin/hostname";
 	@$n{qw(name http options arguments)} = ("db$number", PaxosCluster::free_port(), ["--init-command=$dir/init"],
-		[ map { ('-c', $_) } @settings, qw(fsync=off paxos.max_databases=2) ]);
+		[ map { ('-c', $_) } @settings, 'paxos.max_databases=2' ]);
 }
 
 sub shell

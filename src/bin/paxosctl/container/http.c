@@ -32,8 +32,9 @@
 
 #define REUSE_SECONDS 0.25 /* an answer is given again for so long */
 #define ANSWER_SECONDS 3   /* a request waits so long for a check */
-#define GIVE_UP_SECONDS 30 /* a check waits longer, or each would leave a session in a server that hangs */
-#define IDLE_SECONDS 5     /* for a client that sends no request */
+#define GIVE_UP_SECONDS \
+	30 /* a check waits longer, or each would leave a session in a server that hangs */
+#define IDLE_SECONDS 5 /* for a client that sends no request */
 #define MAX_CLIENTS 500
 #define POLL_MS 5
 
@@ -44,22 +45,23 @@
 #define DRAINING "This node is draining"
 
 /* The reasons of run_check() that may be repeated, by their beginnings.  The last stands for all others. */
-static const char *const reasons[] = {DRAINING,
-									  "This node is a witness",
-									  "This node is quarantined",
-									  "This node is joining its cluster",
-									  "This node has not finished joining its cluster",
-									  "This node has been removed from its cluster",
-									  "This node does not have the data yet",
-									  "This node has not caught up since it started",
-									  "This node cannot apply the log",
-									  "This node cannot write its log",
-									  "This server is a physical standby",
-									  "This node knows of no leader",
-"This node leads, but a majority of the members does not answer",
-"The leader is not responding",
-									  "A replicated database is not usable",
-									  "This node cannot write"};
+static const char *const reasons[] = {
+	DRAINING,
+	"This node is a witness",
+	"This node is quarantined",
+	"This node is joining its cluster",
+	"This node has not finished joining its cluster",
+	"This node has been removed from its cluster",
+	"This node does not have the data yet",
+	"This node has not caught up since it started",
+	"This node cannot apply the log",
+	"This node cannot write its log",
+	"This server is a physical standby",
+	"This node knows of no leader",
+	"This node leads, but a majority of the members does not answer",
+	"The leader is not responding",
+	"A replicated database is not usable",
+	"This node cannot write"};
 
 /* A child's exit code for the first of them.  It is above every ExitCode. */
 #define FIRST_REASON 32
@@ -81,7 +83,8 @@ static Checker checkers[N_CHECKS];
 Address
 parse_http_address(const char *text, const char *source)
 {
-	const char *hint = format("%s takes a port, or a host and a port, as in 10.0.0.1:8008.", source);
+	const char *hint =
+		format("%s takes a port, or a host and a port, as in 10.0.0.1:8008.", source);
 	long port = is_number(text) ? strtol(text, NULL, 10) : 0;
 
 	if (port >= 1 && port <= 65535)
@@ -243,7 +246,8 @@ handle_request(void *argument, struct MHD_Connection *client, const char *path, 
 	const char *answer;
 
 	if (check == N_CHECKS)
-		return respond(client, MHD_HTTP_BAD_REQUEST, "The paths are /readiness, /liveness and /startup");
+		return respond(client, MHD_HTTP_BAD_REQUEST,
+					   "The paths are /readiness, /liveness and /startup");
 	checker = &checkers[check];
 	if ((answer = current_answer(checker)) == NULL)
 	{
@@ -260,7 +264,8 @@ handle_request(void *argument, struct MHD_Connection *client, const char *path, 
 	if (equal(answer, DRAINING) &&
 		equal(MHD_lookup_connection_value(client, MHD_GET_ARGUMENT_KIND, "draining"), "404"))
 		return respond(client, MHD_HTTP_NOT_FOUND, answer);
-	return respond(client, equal(answer, PASSED) ? MHD_HTTP_OK : MHD_HTTP_SERVICE_UNAVAILABLE, answer);
+	return respond(client, equal(answer, PASSED) ? MHD_HTTP_OK : MHD_HTTP_SERVICE_UNAVAILABLE,
+				   answer);
 }
 
 /* The data directory can be missing for a while, as during a restore. */
@@ -283,10 +288,10 @@ serve_http(int listener)
 	struct MHD_Daemon *daemon;
 
 	give_up_root();
-	daemon = MHD_start_daemon(MHD_USE_AUTO | MHD_ALLOW_SUSPEND_RESUME, 0, NULL, NULL, handle_request,
-							  NULL, MHD_OPTION_LISTEN_SOCKET, listener, MHD_OPTION_CONNECTION_LIMIT,
-							  (unsigned) MAX_CLIENTS, MHD_OPTION_CONNECTION_TIMEOUT,
-							  (unsigned) IDLE_SECONDS, MHD_OPTION_END);
+	daemon = MHD_start_daemon(
+		MHD_USE_AUTO | MHD_ALLOW_SUSPEND_RESUME, 0, NULL, NULL, handle_request, NULL,
+		MHD_OPTION_LISTEN_SOCKET, listener, MHD_OPTION_CONNECTION_LIMIT, (unsigned) MAX_CLIENTS,
+		MHD_OPTION_CONNECTION_TIMEOUT, (unsigned) IDLE_SECONDS, MHD_OPTION_END);
 	if (daemon == NULL)
 		fail(EXIT_ERROR, NULL, NULL, "could not start the HTTP server");
 	for (;;)
@@ -299,7 +304,8 @@ serve_http(int listener)
 
 			is_checking |= checker->child != 0;
 			collect(check);
-			while (checker->n_waiting > 0 && (checker->child == 0 || current_answer(checker) != NULL))
+			while (checker->n_waiting > 0 &&
+				   (checker->child == 0 || current_answer(checker) != NULL))
 				MHD_resume_connection(checker->waiting[--checker->n_waiting]);
 		}
 		if (MHD_run_wait(daemon, is_checking ? POLL_MS : -1) != MHD_YES)

@@ -61,11 +61,15 @@ why_further_cannot_write(void)
 		bool can_write;
 
 		if (field_is_true(doubtful, i, "usable"))
-			conn = try_connect(format("%sdbname=%s", conninfo_of(server.conn), quote_conninfo(name)), &why);
-		can_write = conn != NULL && field_is_true(query_extension(conn, "SELECT can_write FROM paxos.health()"), 0, "can_write");
+			conn = try_connect(
+				format("%sdbname=%s", conninfo_of(server.conn), quote_conninfo(name)), &why);
+		can_write = conn != NULL &&
+					field_is_true(query_extension(conn, "SELECT can_write FROM paxos.health()"), 0,
+								  "can_write");
 		PQfinish(conn);
 		if (!can_write)
-			return format("A replicated database is not usable: \"%s\".  %s", name, why != NULL ? why : "");
+			return format("A replicated database is not usable: \"%s\".  %s", name,
+						  why != NULL ? why : "");
 	}
 	return NULL;
 }
