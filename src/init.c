@@ -50,6 +50,7 @@
 #include "leases/lease_table.h"
 #include "leases/lock_wait.h"
 #include "logical/decoding.h"
+#include "logical/group_commit.h"
 #include "parallel_apply/origin.h"
 #include "parallel_apply/state.h"
 #include "proposer/leader_priority.h"
@@ -159,6 +160,7 @@ shmem_request(void)
 	RequestAddinShmemSpace(paxos_watchdog_shmem_size());
 	RequestAddinShmemSpace(paxos_hold_off_shmem_size());
 	RequestAddinShmemSpace(paxos_mark_shmem_size());
+	RequestAddinShmemSpace(paxos_group_shmem_size());
 	paxos_places_shmem_request();
 	paxos_listing_shmem_request();
 	paxos_problems_shmem_request();
@@ -233,6 +235,7 @@ attach(void)
 	paxos_watchdog_shmem_init();
 	paxos_hold_off_shmem_init();
 	paxos_mark_shmem_init();
+	paxos_group_shmem_init();
 	paxos_wait_exchange_shmem_init();
 	paxos_counter_shmem_init();
 	paxos_journal_shmem_init();

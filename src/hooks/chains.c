@@ -66,6 +66,7 @@
 #include "large_objects/statement.h"
 #include "large_objects/watch.h"
 #include "leases/cascade.h"
+#include "logical/group_commit.h"
 #include "logical/holder.h"
 #include "logical/slot_names.h"
 #include "logical/subscribed.h"
@@ -249,6 +250,7 @@ static void
 start(QueryDesc *query, int flags)
 {
 	before_handlers();
+	paxos_group_note_statement();
 	paxos_executor_pass(&(PaxosExecutorCall){CHAIN_FOR(start_chain, query), query, .flags = flags});
 }
 
@@ -525,6 +527,7 @@ static void
 emit_log(ErrorData *error)
 {
 	paxos_deadlock_add_detail(error);
+	paxos_group_note_error(error);
 	paxos_holder_note_error(error);
 	if (paxos_check_connection_ends(error))
 		error->output_to_server = false;

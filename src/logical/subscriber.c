@@ -3,7 +3,7 @@
  *	  The workers of a subscription write consensus tables.
  *
  * They run no statements, so the backstop announces their changes (hooks/guard.c).  From there on a worker is like a session: each
- * transaction of the publisher, and the initial copy of each table, is one write set.
+ * transaction of the publisher, and the initial copy of each table, is one write set.  Several transactions can share one (logical/group_commit.c).
  *
  * The workers of a replicated subscription go on in logical/holder.c.  The rest of this comment is about a local one.
  *
@@ -45,6 +45,7 @@
 #include "base/require.h"
 #include "base/stand_aside.h"
 #include "hooks/database_defaults.h"
+#include "logical/group_commit.h"
 #include "logical/holder.h"
 #include "logical/progress.h"
 #include "logical/subscribed.h"
@@ -342,6 +343,7 @@ before_commit(void)
 	has_started = true;
 	if (!paxos_extension_here())
 		return;
+	paxos_group_before_commit();
 	choose_cluster();
 	PushActiveSnapshot(GetTransactionSnapshot());
 	end_truncate();
@@ -375,6 +377,7 @@ paxos_subscriber_at_end(bool aborted)
 {
 	truncated = NIL;
 	paxos_subscription_forget_keys();
+	paxos_group_at_end(aborted);
 
 	/* With disable_on_error, PostgreSQL 15 goes on to another commit, which would advance the origin past the failed one. */
 	if (aborted && MySubscription != NULL)
