@@ -203,7 +203,7 @@ check_rows(Relation rel, List *arguments, bool whole)
 		if (whole)
 		{
 			check_values(row, false);
-			paxos_row_check_size(rel, row);
+			paxos_row_check_size(rel, row, NULL);
 			paxos_row_check_fits(rel, row);
 		}
 		MemoryContextSwitchTo(caller);

@@ -14,6 +14,7 @@
 #include "access/tableam.h"
 #include "catalog/pg_class.h"
 #include "executor/executor.h"
+#include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
@@ -393,15 +394,26 @@ paxos_apply_open(PaxosApply *apply, int64 table_id, LOCKMODE lock)
 	return t;
 }
 
+static bool
+is_read_only(Oid input)
+{
+	return input == F_INT4IN || input == F_INT8IN || input == F_INT2IN || input == F_TEXTIN ||
+		   input == F_VARCHARIN || input == F_BOOLIN || input == F_NUMERIC_IN ||
+		   input == F_JSONB_IN;
+}
+
 /* An input function may write into its argument, as pgvector's does, and the command's text goes into the digest. */
 static Datum
 read_copy(FmgrInfo *input, const char *text, Oid ioparam, int32 typmod)
 {
-	char *copy = text == NULL ? NULL : pstrdup(text);
-	Datum value = InputFunctionCall(input, copy, ioparam, typmod);
+	char *copy;
+	Datum value;
 
-	if (copy != NULL)
-		pfree(copy);
+	if (text == NULL || is_read_only(input->fn_oid))
+		return InputFunctionCall(input, unconstify(char *, text), ioparam, typmod);
+	copy = pstrdup(text);
+	value = InputFunctionCall(input, copy, ioparam, typmod);
+	pfree(copy);
 	return value;
 }
 

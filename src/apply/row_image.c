@@ -9,7 +9,7 @@
  * There is one difference.  PostgreSQL calls a cast to json if the type has one.  An ordinary role's cast would run
  * in the learner, and perhaps on this node only, so it is ignored: the value is written as a string.
  *
- * From version 7 on a plain statement gets an *abridged* image, whose cost does not depend on the size of the columns that it
+ * From version 7 on a plain statement, and a call whose rows nobody uses, gets an *abridged* image, whose cost does not depend on the size of the columns that it
  * neither sets nor returns.  Their small values are still in it, so a node on which one differs is found out as before.
  *
  * No state.

@@ -37,6 +37,19 @@ paxos_put_string(StringInfo buf, const char *s)
  * A string, or NULL for none.  Type input functions walk text by its encoding's
  * character lengths: an invalid sequence at the end would lead them beyond it.
  */
+/* Most values are a few ASCII characters, which this loop checks faster than a call. */
+static inline bool
+is_text(const unsigned char *at, uint32 len)
+{
+	uint32 ascii = 0;
+
+	while (ascii < Min(len, 16) && at[ascii] != '\0' && !IS_HIGHBIT_SET(at[ascii]))
+		ascii++;
+	return ascii == len ||
+		   (memchr(at, '\0', len) == NULL &&
+			pg_verify_mbstr(GetDatabaseEncoding(), (const char *) at, (int) len, true));
+}
+
 char *
 paxos_get_string(PaxosReader *r)
 {
@@ -45,8 +58,7 @@ paxos_get_string(PaxosReader *r)
 
 	if (r->bad || len == UINT32_MAX)
 		return NULL;
-	if (len > r->left || len >= MaxAllocSize || memchr(r->at, '\0', len) != NULL ||
-		!pg_verify_mbstr(GetDatabaseEncoding(), (const char *) r->at, (int) len, true))
+	if (len > r->left || len >= MaxAllocSize || !is_text(r->at, len))
 	{
 		r->bad = true;
 		return NULL;

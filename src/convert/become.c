@@ -480,7 +480,7 @@ add_row(Shipping *s)
 	PaxosSetRow row;
 	Size bytes = describe_row(s, &row);
 
-	paxos_part_check_row(s->rel, s->row, bytes);
+	paxos_part_check_row(s->rel, s->row, &row, bytes);
 	if (!paxos_part_has_room(&s->rows, bytes))
 	{
 		/* what has been described goes with those before it */

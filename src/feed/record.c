@@ -35,7 +35,10 @@
  */
 #include "postgres.h"
 
+#include "access/heaptoast.h"
 #include "access/table.h"
+#include "access/toast_compression.h"
+#include "access/toast_internals.h"
 #include "access/xact.h"
 #include "nodes/pg_list.h"
 #include "utils/builtins.h"
@@ -113,6 +116,21 @@ open_changes(void)
 	return table_open(paxos_internal_relid("change"), RowExclusiveLock);
 }
 
+/* PostgreSQL's default method would take longer than all the rest of a large change. */
+static Datum
+compressed(Datum json)
+{
+#ifdef USE_LZ4
+	Datum smaller = VARSIZE(DatumGetPointer(json)) > TOAST_TUPLE_THRESHOLD
+						? toast_compress_datum(json, TOAST_LZ4_COMPRESSION)
+						: PointerGetDatum(NULL);
+
+	if (DatumGetPointer(smaller) != NULL)
+		return smaller;
+#endif
+	return json;
+}
+
 /*
  * What jsonb cannot hold even as a string would keep everybody from reading on, and twice that is no row.
  * No statement makes such rows; a definition can.
@@ -130,7 +148,7 @@ image(int64 table_id, TupleTableSlot *row)
 						errdetail("As JSON it has %zu bytes; it may have %d.", strlen(json),
 								  PAXOS_MAX_JSONB_STRING),
 						errhint("paxos_record_changes() can end the recording of the table.")));
-	return CStringGetTextDatum(json);
+	return compressed(CStringGetTextDatum(json));
 }
 
 static void

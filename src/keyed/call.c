@@ -28,6 +28,7 @@
 #include "base/text_digest.h"
 #include "base/version.h"
 #include "keyed/call_fast.h"
+#include "keyed/call_rows.h"
 #include "keyed/call_sql.h"
 #include "keyed/recheck.h"
 #include "leases/fence.h"
@@ -280,6 +281,15 @@ take_only_part(PaxosCommandResult *result)
 	}
 }
 
+/* They can be abridged, which is no JSON. */
+static void
+forget_rows(PaxosCommandResult *result)
+{
+	result->previous = result->current = NULL;
+	for (int i = 0; i < result->n_parts; i++)
+		result->parts[i].previous = result->parts[i].current = NULL;
+}
+
 void
 paxos_call_run(PaxosCall *call)
 {
@@ -304,6 +314,10 @@ paxos_call_run(PaxosCall *call)
 	call->alone = query != NULL &&
 				  paxos_consists_of_call(query->plannedstmt, fcinfo->flinfo->fn_expr) &&
 				  !paxos_writeset_pending() && !paxos_capture_local();
+
+	/* paxos_outcome() and a retry show the rows of a request id. */
+	call->needs_rows = !call->alone || run.request_id != NULL ||
+					   paxos_plan_uses_rows(query->plannedstmt->planTree, fcinfo->flinfo->fn_oid);
 	if (!call->alone)
 		run_in_transaction(&run);
 	else if (run.expires || !try_fast_path(&run))
@@ -319,6 +333,8 @@ paxos_call_run(PaxosCall *call)
 	}
 
 	check_same_call(&run);
+	if (!call->needs_rows)
+		forget_rows(&call->result);
 	if (call->result.decided_at != 0)
 		paxos_result_restrict(&call->result, !call->result.replayed);
 	if (!call->is_txn)

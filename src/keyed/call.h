@@ -40,7 +40,8 @@ typedef struct PaxosCall
 	int n_then; /* initially 1 */
 	int at;     /* the operation at hand, for the context of errors; or -1 */
 
-	bool alone; /* the statement consists of the call, and is a transaction of its own */
+	bool alone;      /* the statement consists of the call, and is a transaction of its own */
+	bool needs_rows; /* otherwise the result has none */
 	PaxosCommandResult result;
 	px_slot slot; /* 0: none, or not known yet */
 } PaxosCall;

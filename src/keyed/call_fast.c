@@ -91,7 +91,7 @@ settle_operands(PaxosCallOp *op)
 }
 
 static void
-make_op(PaxosCallOp *op, PaxosKeyedOp *out)
+make_op(const PaxosCall *call, PaxosCallOp *op, PaxosKeyedOp *out)
 {
 	if (op->verb == PAXOS_VERB_HOLDS)
 	{
@@ -123,7 +123,8 @@ make_op(PaxosCallOp *op, PaxosKeyedOp *out)
 						  .sets = op->sets.at,
 						  .n_conditions = op->conditions.n,
 						  .conditions = op->conditions.at,
-						  .checked = op->checked};
+						  .checked = op->checked,
+						  .abridged = !call->needs_rows};
 	paxos_known_look(out, op->table, op->rel);
 
 	/* The default of a later operation can take long. */
@@ -151,7 +152,7 @@ paxos_call_make_command(PaxosCall *call, PaxosCommand *command)
 	if (!call->is_txn && n + n_fences == 1)
 	{
 		command->kind = PAXOS_COMMAND_KEYED;
-		make_op(paxos_call_op(call, 0), &command->u.keyed);
+		make_op(call, paxos_call_op(call, 0), &command->u.keyed);
 		return true;
 	}
 
@@ -159,7 +160,7 @@ paxos_call_make_command(PaxosCall *call, PaxosCommand *command)
 	if (n_fences > 0)
 		paxos_fence_guard(ops, paxos_fence_token());
 	for (call->at = 0; call->at < n; call->at++)
-		make_op(paxos_call_op(call, call->at), &ops[n_fences + call->at]);
+		make_op(call, paxos_call_op(call, call->at), &ops[n_fences + call->at]);
 	call->at = -1;
 	command->kind = PAXOS_COMMAND_TXN;
 	txn->guards = (PaxosKeyedList){n_fences + call->n_guards, ops};

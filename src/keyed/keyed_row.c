@@ -37,7 +37,10 @@
 #include "executor/nodeModifyTable.h"
 #include "miscadmin.h"
 #include "nodes/execnodes.h"
+#include "optimizer/optimizer.h"
+#include "rewrite/rewriteHandler.h"
 #include "utils/builtins.h"
+#include "utils/datum.h"
 #include "utils/guc.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
@@ -65,6 +68,7 @@
 #include "tables/normalize.h"
 #include "tables/parsed_text.h"
 #include "tables/table.h"
+#include "values/nesting.h"
 #include "values/normal_value.h"
 #include "values/row_size.h"
 #include "values/value_check.h"
@@ -92,19 +96,62 @@ begin_command(const PaxosApply *apply)
 	paxos_cost_begin(has_limits(apply));
 }
 
-/* Computes the generated columns of a row whose values are in place, and checks its constraints. */
-static void
-complete_row(PaxosApply *apply, PaxosApplyTable *t, TupleTableSlot *row)
+/* Those that depend on a column which the operation sets, as attribute numbers.  The others keep their values unread. */
+static Bitmapset *
+update_generated(PaxosApply *apply, PaxosApplyTable *t, const PaxosKeyedOp *op)
 {
+	TupleDesc desc = RelationGetDescr(t->rel);
+	ExprContext *econtext = GetPerTupleExprContext(apply->estate);
+	TupleTableSlot *row = t->fresh;
+	Bitmapset *sets = NULL;
+	Bitmapset *computed = NULL;
+
+	for (int i = 0; i < op->n_sets; i++)
+		sets = bms_add_member(sets, op->sets[i].attnum - FirstLowInvalidHeapAttributeNumber);
+	for (int i = 0; i < desc->natts; i++)
+	{
+		Form_pg_attribute att = TupleDescAttr(desc, i);
+		Bitmapset *used = NULL;
+		Node *expr;
+
+		if (att->attgenerated != ATTRIBUTE_GENERATED_STORED)
+			continue;
+		expr = build_column_default(t->rel, att->attnum);
+		pull_varattnos(expr, 1, &used);
+		if (!bms_overlap(used, sets))
+			continue;
+		computed = bms_add_member(computed, att->attnum);
+		paxos_parsed_check_row(paxos_nesting_parsed_arguments(expr), row);
+		econtext->ecxt_scantuple = row;
+		row->tts_values[i] = ExecEvalExpr(ExecInitExpr(expression_planner((Expr *) expr), NULL),
+										  econtext, &row->tts_isnull[i]);
+		if (row->tts_isnull[i])
+			continue;
+		row->tts_values[i] = datumCopy(row->tts_values[i], att->attbyval, att->attlen);
+		(void) paxos_value_check_computed(att->atttypid, att->atttypmod, row->tts_values[i]);
+		if (!paxos_value_round_time(att, &row->tts_values[i]) &&
+			!paxos_text_preserves(att->atttypid))
+			(void) paxos_normalize_value(att, &row->tts_values[i]);
+	}
+	return computed;
+}
+
+/* Computes the generated columns of a row whose values are in place, checks its constraints, and returns what it has computed. */
+static Bitmapset *
+complete_row(PaxosApply *apply, PaxosApplyTable *t, const PaxosKeyedOp *op, TupleTableSlot *row)
+{
+	Bitmapset *computed = NULL;
 	EState *estate = apply->estate;
 	TupleConstr *constr = RelationGetDescr(t->rel)->constr;
 
 	ExecStoreVirtualTuple(row);
 	row->tts_tableOid = RelationGetRelid(t->rel);
 
-	/* As for an INSERT even if the row is updated: every generated column is computed. */
-	if (constr != NULL && constr->has_generated_stored)
+	if (constr != NULL && constr->has_generated_stored && row == t->fresh && op->abridged)
+		computed = update_generated(apply, t, op);
+	else if (constr != NULL && constr->has_generated_stored)
 	{
+		/* As for an INSERT even if the row is updated: every generated column is computed. */
 		if (has_limits(apply))
 			paxos_parsed_check_row(paxos_parsed_arguments(t->rel, PAXOS_PARSED_BY_GENERATED), row);
 		ExecComputeStoredGenerated(t->result, estate, row, CMD_INSERT);
@@ -124,6 +171,7 @@ complete_row(PaxosApply *apply, PaxosApplyTable *t, TupleTableSlot *row)
 		ExecConstraints(t->result, row, estate);
 	if (t->rel->rd_rel->relispartition)
 		(void) ExecPartitionCheck(t->result, row, estate, true);
+	return computed;
 }
 
 /* A plain statement whose row is too large starts over as a write set (keyed/scan.c). */
@@ -171,29 +219,24 @@ may_be_too_large(PaxosApplyTable *t)
 	return most > PAXOS_KEYED_READ_BYTES / 4;
 }
 
-/* A change feed has whole rows, and relies on their limits. */
+/* A change feed has whole rows.  In a list, only the limit on the answer bounds their sum. */
 static bool
-is_abridged(const PaxosApplyTable *t, const PaxosKeyedOp *op)
+is_abridged(const PaxosApply *apply, const PaxosApplyTable *t, const PaxosKeyedOp *op)
 {
-	return op->abridged && !t->info->recorded;
+	return op->abridged && !(t->info->recorded && apply->in_list);
 }
 
 /* The columns that the operation returns, and those that it has computed for this row. */
 static Bitmapset *
-whole_columns(const PaxosApplyTable *t, const PaxosKeyedOp *op, const TupleTableSlot *row)
+whole_columns(const PaxosApplyTable *t, const PaxosKeyedOp *op, const TupleTableSlot *row,
+			  const Bitmapset *generated)
 {
-	TupleDesc desc = RelationGetDescr(t->rel);
-	Bitmapset *whole = bms_copy(op->returned);
+	Bitmapset *whole = bms_union(op->returned, generated);
 
 	if (row == t->found)
 		return whole;
 	for (int i = 0; i < op->n_sets; i++)
 		whole = bms_add_member(whole, op->sets[i].attnum);
-	for (int i = 0; i < desc->natts; i++)
-	{
-		if (TupleDescAttr(desc, i)->attgenerated != '\0')
-			whole = bms_add_member(whole, i + 1);
-	}
 	return whole;
 }
 
@@ -208,16 +251,16 @@ check_without_image(PaxosApply *apply, PaxosApplyTable *t, const PaxosKeyedOp *o
 /* The image of the row that was found, or of one that was stored.  Raises an error above the limit. */
 static char *
 image_of(PaxosApply *apply, PaxosApplyTable *t, const PaxosKeyedOp *op, TupleTableSlot *row,
-		 MemoryContext where)
+		 const Bitmapset *generated, MemoryContext where)
 {
 	Size limit = row == t->found ? PAXOS_KEYED_READ_BYTES : PAXOS_COMMAND_ROW_BYTES;
 	char *image;
 
 	if (!has_images(apply, op))
 		return NULL;
-	if (is_abridged(t, op) && row != t->proposed)
+	if (is_abridged(apply, t, op) && row != t->proposed)
 	{
-		Bitmapset *whole = whole_columns(t, op, row);
+		Bitmapset *whole = whole_columns(t, op, row, generated);
 
 		image = paxos_row_abridged(row, whole, where);
 		if (strlen(image) >= SMALL_IMAGE_BYTES)
@@ -270,7 +313,7 @@ propose_row(PaxosApply *apply, PaxosApplyTable *t, const PaxosKeyedOp *op)
 										 info->columns[i].typmod);
 		}
 	}
-	complete_row(apply, t, t->proposed);
+	(void) complete_row(apply, t, op, t->proposed);
 }
 
 /*
@@ -368,10 +411,12 @@ check_computed(PaxosApply *apply, PaxosApplyTable *t, int at)
 									 &t->fresh->tts_values[at]);
 }
 
-static void
+/* Returns the generated columns that an abridged operation has computed. */
+static Bitmapset *
 update_row(PaxosApply *apply, PaxosApplyTable *t, const PaxosKeyedOp *op, PaxosExpression **states)
 {
 	int natts = t->info->natts;
+	Bitmapset *computed;
 
 	slot_getallattrs(t->found);
 	ExecClearTuple(t->fresh);
@@ -427,7 +472,7 @@ update_row(PaxosApply *apply, PaxosApplyTable *t, const PaxosKeyedOp *op, PaxosE
 			check_computed(apply, t, at);
 		}
 	}
-	complete_row(apply, t, t->fresh);
+	computed = complete_row(apply, t, op, t->fresh);
 	if (t->info->referred != NULL && changes_referred(t))
 		refuse_transactions_only(t);
 	check_index_entries(apply, t, t->fresh);
@@ -436,6 +481,7 @@ update_row(PaxosApply *apply, PaxosApplyTable *t, const PaxosKeyedOp *op, PaxosE
 	paxos_apply_note_changed(t, true, t->fresh);
 	record_change(t, t->found, t->fresh);
 	paxos_apply_store(apply, t, true);
+	return computed;
 }
 
 static bool
@@ -627,10 +673,12 @@ apply_keyed(PaxosApply *apply, const PaxosKeyedOp *op, bool want_previous,
 
 	/* A statement has no use for the former version of a row that it updates. */
 	if (found && !guard && !result->failed &&
-		((want_previous && !is_abridged(t, op)) || !result->applied ||
+		((want_previous && !is_abridged(apply, t, op)) || !result->applied ||
 		 op->verb == PAXOS_VERB_DELETE))
-		result->previous = image_of(apply, t, op, t->found, caller);
-	else if (found && !guard && !result->failed && !is_abridged(t, op))
+		result->previous = image_of(apply, t, op, t->found, NULL, caller);
+	else if (found && !guard && !result->failed && !is_abridged(apply, t, op))
+		check_without_image(apply, t, op);
+	if (found && !guard && result->applied && t->info->recorded && is_abridged(apply, t, op))
 		check_without_image(apply, t, op);
 
 	if (is_signed && found && result->applied)
@@ -648,7 +696,7 @@ apply_keyed(PaxosApply *apply, const PaxosKeyedOp *op, bool want_previous,
 		paxos_apply_store(apply, t, false);
 		if (is_signed)
 			paxos_subscription_applied(t->rel, op, t->proposed, true);
-		result->current = image_of(apply, t, op, t->proposed, caller);
+		result->current = image_of(apply, t, op, t->proposed, NULL, caller);
 	}
 	else if (op->verb == PAXOS_VERB_DELETE)
 	{
@@ -660,13 +708,14 @@ apply_keyed(PaxosApply *apply, const PaxosKeyedOp *op, bool want_previous,
 	}
 	else if (op->n_sets > 0)
 	{
-		update_row(apply, t, op, sets);
-		result->current = image_of(apply, t, op, t->fresh, caller);
+		Bitmapset *generated = update_row(apply, t, op, sets);
+
+		result->current = image_of(apply, t, op, t->fresh, generated, caller);
 	}
 	else if (result->previous != NULL)
 		result->current = result->previous;
 	else
-		result->current = image_of(apply, t, op, t->found, caller);
+		result->current = image_of(apply, t, op, t->found, NULL, caller);
 
 	ExecClearTuple(t->found);
 	ExecClearTuple(t->proposed);

@@ -205,10 +205,10 @@ paxos_part_put_row(PaxosSetRow *out, Relation rel, TupleTableSlot *row, FmgrInfo
 }
 
 void
-paxos_part_check_row(Relation rel, TupleTableSlot *row, Size bytes)
+paxos_part_check_row(Relation rel, TupleTableSlot *row, const PaxosSetRow *described, Size bytes)
 {
 	if (bytes > PAXOS_COMMAND_ROW_BYTES && !TTS_EMPTY(row))
-		paxos_row_check_size(rel, row);
+		paxos_row_check_size(rel, row, described->n_row > 0 ? described->row : NULL);
 }
 
 static Size

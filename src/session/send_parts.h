@@ -49,7 +49,8 @@ extern Size paxos_part_put_row(PaxosSetRow *out, Relation rel, TupleTableSlot *r
 extern void paxos_part_check_key(const FormData_pg_attribute *att, Datum value, const char *text);
 
 /* Raises an error if a row that takes so many bytes, with its key, cannot be sent. */
-extern void paxos_part_check_row(Relation rel, TupleTableSlot *row, Size bytes);
+extern void paxos_part_check_row(Relation rel, TupleTableSlot *row, const PaxosSetRow *described,
+								 Size bytes);
 
 /* Raises an error if a command of so many bytes, or a row in its operations, is too large. */
 extern void paxos_part_check_command(const PaxosCommand *command, Size len);

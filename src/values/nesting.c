@@ -26,6 +26,7 @@
 #include "optimizer/optimizer.h"
 #include "utils/array.h"
 #include "utils/fmgroids.h"
+#include "utils/jsonb.h"
 #include "utils/lsyscache.h"
 
 #include "base/compat.h"
@@ -56,6 +57,25 @@ json_depth(const char *text, Size len)
 		}
 		else if (c == ']' || c == '}')
 			depth--;
+	}
+	return deepest;
+}
+
+/* That of its text, which takes much longer to make.  A scalar counts as an array. */
+static int
+jsonb_depth(Jsonb *json)
+{
+	JsonbIterator *iterator = JsonbIteratorInit(&json->root);
+	JsonbIteratorToken token;
+	JsonbValue item;
+	int depth = 0;
+	int deepest = 0;
+
+	while ((token = JsonbIteratorNext(&iterator, &item, false)) != WJB_DONE)
+	{
+		depth += (token == WJB_BEGIN_ARRAY || token == WJB_BEGIN_OBJECT) -
+				 (token == WJB_END_ARRAY || token == WJB_END_OBJECT);
+		deepest = Max(deepest, depth);
 	}
 	return deepest;
 }
@@ -92,6 +112,8 @@ measure(PaxosSyntax syntax, Oid type, Datum value)
 	const char *text;
 	Size len;
 
+	if (type == JSONBOID && syntax == PAXOS_SYNTAX_JSON)
+		return jsonb_depth(DatumGetJsonbP(value));
 	if (type == TEXTOID || type == BYTEAOID || type == JSONOID)
 	{
 		struct varlena *bytes = PG_DETOAST_DATUM_PACKED(value);

@@ -47,9 +47,9 @@ raw_bytes(Datum value)
 	return toast_raw_datum_size(value) - VARHDRSZ;
 }
 
-/* As paxos_part_put_column() counts it. */
+/* As paxos_part_put_column() counts it.  'known' is its text, or NULL. */
 static Size
-text_bytes(Oid type, Datum value)
+text_bytes(Oid type, Datum value, const char *known)
 {
 	Oid base = getBaseType(type);
 	char *text;
@@ -57,16 +57,18 @@ text_bytes(Oid type, Datum value)
 
 	if (paxos_is_sent_as_stored(base))
 		return raw_bytes(value) + (base == BYTEAOID ? sizeof(uint32) : 0);
+	if (known != NULL)
+		return strlen(known);
 	text = paxos_fixed_text(type, value);
 	bytes = strlen(text);
 	pfree(text);
 	return bytes;
 }
 
-Size
-paxos_value_bytes(Oid type, Datum value)
+/* 'bytes' are those of its text. */
+static Size
+larger_form_bytes(Oid type, Datum value, Size bytes)
 {
-	Size bytes = text_bytes(type, value);
 	Oid base = getBaseType(type);
 
 	if (get_typlen(base) != -1)
@@ -77,9 +79,16 @@ paxos_value_bytes(Oid type, Datum value)
 	return Max(bytes, raw_bytes(value));
 }
 
-/* 'only': NULL for all columns. */
+Size
+paxos_value_bytes(Oid type, Datum value)
+{
+	return larger_form_bytes(type, value, text_bytes(type, value, NULL));
+}
+
+/* 'only': NULL for all columns.  'described' can have the texts of all columns that are not dropped. */
 static Size
-measure(Relation rel, TupleTableSlot *row, Size (*value_bytes)(Oid, Datum), const Bitmapset *only)
+measure(Relation rel, TupleTableSlot *row, bool larger_form, const Bitmapset *only,
+		const PaxosColumn *described)
 {
 	TupleDesc desc = RelationGetDescr(rel);
 	Bitmapset *key = RelationGetIndexAttrBitmap(rel, INDEX_ATTR_BITMAP_PRIMARY_KEY);
@@ -89,12 +98,20 @@ measure(Relation rel, TupleTableSlot *row, Size (*value_bytes)(Oid, Datum), cons
 	for (int i = 0; i < desc->natts; i++)
 	{
 		Form_pg_attribute att = TupleDescAttr(desc, i);
-		Size bytes = PAXOS_PART_COLUMN_BYTES;
+		const PaxosColumn *known;
+		Size bytes = 0;
 
 		if (att->attisdropped)
 			continue;
+		known = described != NULL ? described++ : NULL;
 		if (!row->tts_isnull[i] && (only == NULL || bms_is_member(att->attnum, only)))
-			bytes += value_bytes(att->atttypid, row->tts_values[i]);
+		{
+			bytes = text_bytes(att->atttypid, row->tts_values[i],
+							   known != NULL && !known->isnull ? known->text : NULL);
+			if (larger_form)
+				bytes = larger_form_bytes(att->atttypid, row->tts_values[i], bytes);
+		}
+		bytes += PAXOS_PART_COLUMN_BYTES;
 		total += bytes;
 		if (bms_is_member(att->attnum - FirstLowInvalidHeapAttributeNumber, key))
 			total += bytes;
@@ -105,13 +122,13 @@ measure(Relation rel, TupleTableSlot *row, Size (*value_bytes)(Oid, Datum), cons
 Size
 paxos_row_command_bytes(Relation rel, TupleTableSlot *row)
 {
-	return measure(rel, row, text_bytes, NULL);
+	return measure(rel, row, false, NULL, NULL);
 }
 
 Size
 paxos_row_columns_bytes(Relation rel, TupleTableSlot *row, const Bitmapset *columns)
 {
-	return bms_is_empty(columns) ? 0 : measure(rel, row, text_bytes, columns);
+	return bms_is_empty(columns) ? 0 : measure(rel, row, false, columns, NULL);
 }
 
 Size
@@ -165,9 +182,9 @@ paxos_row_check_bytes(Relation rel, Size bytes)
 }
 
 void
-paxos_row_check_size(Relation rel, TupleTableSlot *row)
+paxos_row_check_size(Relation rel, TupleTableSlot *row, const PaxosColumn *described)
 {
-	paxos_row_check_bytes(rel, measure(rel, row, paxos_value_bytes, NULL));
+	paxos_row_check_bytes(rel, measure(rel, row, true, NULL, described));
 }
 
 static bool

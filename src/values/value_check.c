@@ -21,6 +21,7 @@
 #include "catalog/pg_type.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
+#include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/date.h"
 #include "utils/datum.h"
@@ -36,7 +37,6 @@
 #include "base/stand_aside.h"
 #include "base/subtransaction.h"
 #include "base/version.h"
-#include "core/px_base.h"
 #include "values/nesting.h"
 #include "values/value_check.h"
 #include "values/value_parts.h"
@@ -47,6 +47,12 @@
  * The sender reads such a value on a stack of this size, which is well below that of any node.
  */
 #define SENDER_STACK "1MB"
+
+/*
+ * A shorter text can be parsed as jsonb or as an array.  It has fewer than 2^23 elements, or 2^22 pairs, which PostgreSQL collects in one
+ * allocation of under 400 MB.  An element of two bytes is stored in at most 16, so the value stays below the limit of 256 MB.
+ */
+#define SAFE_TEXT_BYTES ((Size) 16 * 1024 * 1024)
 
 /* Types that do not nest, and that read every text that they write. */
 static bool
@@ -70,6 +76,22 @@ is_plain_type(Oid type)
 		default:
 			return false;
 	}
+}
+
+/* Reading it back would give the same bytes.  That is not so for a needless null bitmap or a NaN (values/normal_value.c). */
+static bool
+is_plain_array(Oid type, Datum value, const char *text)
+{
+	Oid element =
+		type < FirstGenbkiObjectId && type != INT2VECTOROID ? get_element_type(type) : InvalidOid;
+	const ArrayType *array;
+
+	if (!is_plain_type(element) || element == FLOAT4OID || element == FLOAT8OID ||
+		strnlen(text, SAFE_TEXT_BYTES) == SAFE_TEXT_BYTES)
+		return false;
+	array = DatumGetArrayTypeP(value);
+	return ARR_NDIM(array) == 1 && !ARR_HASNULL(array) && ARR_LBOUND(array)[0] == 1 &&
+		   ARR_DIMS(array)[0] > 0;
 }
 
 static bool
@@ -337,6 +359,8 @@ paxos_value_check_sent(Oid type, int32 typmod, Datum value, const char *text)
 	bool is_long;
 	int nest_level;
 
+	if (paxos_is_integer(type))
+		return value;
 	if (type == REGCONFIGOID)
 		check_configuration(DatumGetObjectId(value));
 
@@ -346,14 +370,14 @@ paxos_value_check_sent(Oid type, int32 typmod, Datum value, const char *text)
 		check_encoding(text, strlen(text));
 	else
 		paxos_value_visit(type, typmod, value, check_part, &(bool){false});
-	if (is_plain_value(type, value))
+	if (is_plain_value(type, value) || is_plain_array(type, value, text))
 		return value;
 	is_long = strnlen(text, PAXOS_MAX_NESTING + 1) > PAXOS_MAX_NESTING;
 	if (is_long)
 		paxos_nesting_check_value(type, value);
 
 	/* Parsing a very large document can exceed an allocation limit. */
-	if (is_json(type) && (!is_long || strnlen(text, PX_MAX_COMMAND_BYTES) < PX_MAX_COMMAND_BYTES))
+	if (is_json(type) && (!is_long || strnlen(text, SAFE_TEXT_BYTES) < SAFE_TEXT_BYTES))
 		return value;
 	if (!is_long || type < FirstGenbkiObjectId)
 		return read_back(type, typmod, text, false);

@@ -159,8 +159,8 @@ paxos_built_in_configuration(Oid config)
 }
 
 /* The variables are exchanged around the call, which reads them and cannot change them. */
-char *
-paxos_fixed_output(FmgrInfo *output, Datum value)
+static char *
+output_with_fixed_settings(FmgrInfo *output, Datum value)
 {
 	int date_style = DateStyle;
 	int date_order = DateOrder;
@@ -203,6 +203,27 @@ paxos_fixed_output(FmgrInfo *output, Datum value)
 	PG_END_TRY();
 	check_read_by_all(output->fn_oid, value, text);
 	return text;
+}
+
+/* For the usual types, which read no setting, exchanging those would cost more than the call. */
+char *
+paxos_fixed_output(FmgrInfo *output, Datum value)
+{
+	switch (output->fn_oid)
+	{
+		case F_BOOLOUT:
+		case F_BPCHAROUT:
+		case F_INT2OUT:
+		case F_INT4OUT:
+		case F_INT8OUT:
+		case F_NUMERIC_OUT:
+		case F_TEXTOUT:
+		case F_UUID_OUT:
+		case F_VARCHAROUT:
+			return OutputFunctionCall(output, value);
+		default:
+			return output_with_fixed_settings(output, value);
+	}
 }
 
 char *

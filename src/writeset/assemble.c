@@ -138,7 +138,7 @@ add_row(Sending *s, const PaxosCaptureChange *c)
 	Size bytes = describe(&row, s, c);
 	bool is_new;
 
-	paxos_part_check_row(o->rel, o->row, bytes);
+	paxos_part_check_row(o->rel, o->row, &row, bytes);
 	if (!paxos_part_has_room(&s->rows, bytes))
 	{
 		/* what has been described goes with the memory of those sent before it */
