@@ -136,12 +136,8 @@ compressed(Datum json)
  * No statement makes such rows; a definition can.
  */
 static Datum
-image(int64 table_id, TupleTableSlot *row)
+image(const char *json)
 {
-	char *json = PaxosHasVirtualColumns(row->tts_tupleDescriptor)
-					 ? paxos_json_with_virtual(paxos_table_relid(table_id), row)
-					 : paxos_row_json(row);
-
 	if (strlen(json) > PAXOS_MAX_JSONB_STRING)
 		ereport(ERROR, (errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
 						errmsg("row is too large for its change to be recorded"),
@@ -151,22 +147,42 @@ image(int64 table_id, TupleTableSlot *row)
 	return compressed(CStringGetTextDatum(json));
 }
 
+static char *
+json_of(int64 table_id, TupleTableSlot *row)
+{
+	if (row == NULL)
+		return NULL;
+	return PaxosHasVirtualColumns(row->tts_tupleDescriptor)
+			   ? paxos_json_with_virtual(paxos_table_relid(table_id), row)
+			   : paxos_row_json(row);
+}
+
 static void
 put(int64 table_id, char op, TupleTableSlot *old, TupleTableSlot *new, int64 rows)
 {
 	Relation rel = open_changes();
 	Datum values[PAXOS_CHANGE_COLUMNS] = {0};
 	bool nulls[PAXOS_CHANGE_COLUMNS] = {false};
+	char *old_json;
+	char *new_json;
 
+	if (old != NULL && new != NULL && old->tts_tupleDescriptor == new->tts_tupleDescriptor &&
+		!PaxosHasVirtualColumns(new->tts_tupleDescriptor))
+		paxos_row_versions_json(old, new, &old_json, &new_json);
+	else
+	{
+		old_json = json_of(table_id, old);
+		new_json = json_of(table_id, new);
+	}
 	values[PAXOS_CHANGE_TABLE_ID - 1] = Int64GetDatum(table_id);
 	values[PAXOS_CHANGE_POSITION - 1] = Int64GetDatum(at);
 	values[PAXOS_CHANGE_NUMBER - 1] = Int32GetDatum(number++);
 	values[PAXOS_CHANGE_OP - 1] = CharGetDatum(op);
 	values[PAXOS_CHANGE_LOG_TIME - 1] = Int64GetDatum((int64) log_time);
 	if (old != NULL)
-		values[PAXOS_CHANGE_OLD - 1] = image(table_id, old);
+		values[PAXOS_CHANGE_OLD - 1] = image(old_json);
 	if (new != NULL)
-		values[PAXOS_CHANGE_NEW - 1] = image(table_id, new);
+		values[PAXOS_CHANGE_NEW - 1] = image(new_json);
 	values[PAXOS_CHANGE_ROWS - 1] = Int64GetDatum(rows);
 	nulls[PAXOS_CHANGE_OLD - 1] = old == NULL;
 	nulls[PAXOS_CHANGE_NEW - 1] = new == NULL;

@@ -678,8 +678,6 @@ apply_keyed(PaxosApply *apply, const PaxosKeyedOp *op, bool want_previous,
 		result->previous = image_of(apply, t, op, t->found, NULL, caller);
 	else if (found && !guard && !result->failed && !is_abridged(apply, t, op))
 		check_without_image(apply, t, op);
-	if (found && !guard && result->applied && t->info->recorded && is_abridged(apply, t, op))
-		check_without_image(apply, t, op);
 
 	if (is_signed && found && result->applied)
 		paxos_subscription_check(t->rel, op, t->found);

@@ -19,6 +19,7 @@
 #include "lib/stringinfo.h"
 #include "miscadmin.h"
 #include "utils/array.h"
+#include "utils/datum.h"
 #include "utils/fmgrprotos.h"
 #include "utils/json.h"
 #include "utils/lsyscache.h"
@@ -179,6 +180,48 @@ paxos_row_json(TupleTableSlot *row)
 	initStringInfo(&out);
 	paxos_json_columns(&out, row->tts_tupleDescriptor, row->tts_values, row->tts_isnull, put_value);
 	return out.data;
+}
+
+/* Equal TOAST pointers are equal values, so none is fetched for the comparison. */
+void
+paxos_row_versions_json(TupleTableSlot *old, TupleTableSlot *new, char **old_json, char **new_json)
+{
+	TupleDesc desc = new->tts_tupleDescriptor;
+	StringInfoData before;
+	StringInfoData after;
+
+	slot_getallattrs(old);
+	slot_getallattrs(new);
+	initStringInfo(&before);
+	initStringInfo(&after);
+	appendStringInfoChar(&before, '{');
+	appendStringInfoChar(&after, '{');
+	for (int i = 0; i < desc->natts; i++)
+	{
+		Form_pg_attribute att = TupleDescAttr(desc, i);
+		int start = before.len;
+		int name_end;
+		bool is_same;
+
+		if (att->attisdropped)
+			continue;
+		if (start > 1)
+			appendStringInfoChar(&before, ',');
+		escape_json(&before, NameStr(att->attname));
+		appendStringInfoChar(&before, ':');
+		name_end = before.len;
+		put_value(&before, att->atttypid, old->tts_values[i], old->tts_isnull[i]);
+		is_same = !old->tts_isnull[i] && !new->tts_isnull[i] &&
+				  datumIsEqual(old->tts_values[i], new->tts_values[i], att->attbyval, att->attlen);
+		appendBinaryStringInfo(&after, before.data + start,
+							   (is_same ? before.len : name_end) - start);
+		if (!is_same)
+			put_value(&after, att->atttypid, new->tts_values[i], new->tts_isnull[i]);
+	}
+	appendStringInfoChar(&before, '}');
+	appendStringInfoChar(&after, '}');
+	*old_json = before.data;
+	*new_json = after.data;
 }
 
 /*

@@ -15,6 +15,10 @@
 /* palloc'd. */
 extern char *paxos_row_json(TupleTableSlot *row);
 
+/* The same for two versions with one descriptor.  A value that they share is converted once. */
+extern void paxos_row_versions_json(TupleTableSlot *old, TupleTableSlot *new, char **old_json,
+									char **new_json);
+
 /* A value that is not null, as it stands in a row. */
 extern char *paxos_value_json(Oid type, Datum value);
 
