@@ -207,8 +207,17 @@ paxos_part_put_row(PaxosSetRow *out, Relation rel, TupleTableSlot *row, FmgrInfo
 void
 paxos_part_check_row(Relation rel, TupleTableSlot *row, const PaxosSetRow *described, Size bytes)
 {
-	if (bytes > PAXOS_COMMAND_ROW_BYTES && !TTS_EMPTY(row))
-		paxos_row_check_size(rel, row, described->n_row > 0 ? described->row : NULL);
+	char **texts;
+
+	if (bytes <= PAXOS_COMMAND_ROW_BYTES || TTS_EMPTY(row))
+		return;
+	texts = palloc0_array(char *, RelationGetNumberOfAttributes(rel));
+	for (int i = 0; i < described->n_row; i++)
+	{
+		if (!described->row[i].isnull)
+			texts[described->row[i].attnum - 1] = described->row[i].text;
+	}
+	paxos_row_check_size(rel, row, texts);
 }
 
 static Size

@@ -85,10 +85,10 @@ paxos_value_bytes(Oid type, Datum value)
 	return larger_form_bytes(type, value, text_bytes(type, value, NULL));
 }
 
-/* 'only': NULL for all columns.  'described' can have the texts of all columns that are not dropped. */
+/* 'only': NULL for all columns. */
 static Size
 measure(Relation rel, TupleTableSlot *row, bool larger_form, const Bitmapset *only,
-		const PaxosColumn *described)
+		char *const *texts)
 {
 	TupleDesc desc = RelationGetDescr(rel);
 	Bitmapset *key = RelationGetIndexAttrBitmap(rel, INDEX_ATTR_BITMAP_PRIMARY_KEY);
@@ -98,16 +98,13 @@ measure(Relation rel, TupleTableSlot *row, bool larger_form, const Bitmapset *on
 	for (int i = 0; i < desc->natts; i++)
 	{
 		Form_pg_attribute att = TupleDescAttr(desc, i);
-		const PaxosColumn *known;
 		Size bytes = 0;
 
 		if (att->attisdropped)
 			continue;
-		known = described != NULL ? described++ : NULL;
 		if (!row->tts_isnull[i] && (only == NULL || bms_is_member(att->attnum, only)))
 		{
-			bytes = text_bytes(att->atttypid, row->tts_values[i],
-							   known != NULL && !known->isnull ? known->text : NULL);
+			bytes = text_bytes(att->atttypid, row->tts_values[i], texts != NULL ? texts[i] : NULL);
 			if (larger_form)
 				bytes = larger_form_bytes(att->atttypid, row->tts_values[i], bytes);
 		}
@@ -182,9 +179,9 @@ paxos_row_check_bytes(Relation rel, Size bytes)
 }
 
 void
-paxos_row_check_size(Relation rel, TupleTableSlot *row, const PaxosColumn *described)
+paxos_row_check_size(Relation rel, TupleTableSlot *row, char *const *texts)
 {
-	paxos_row_check_bytes(rel, measure(rel, row, true, NULL, described));
+	paxos_row_check_bytes(rel, measure(rel, row, true, NULL, texts));
 }
 
 static bool

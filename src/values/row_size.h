@@ -8,7 +8,6 @@
 #include "executor/tuptable.h"
 #include "utils/relcache.h"
 
-#include "command/command.h"
 #include "core/px_base.h"
 
 /* What a row takes in a command beside its columns, and a column beside its text. */
@@ -44,8 +43,8 @@ extern void paxos_row_check_fast_path(const char *table, Size bytes, Size limit,
 									  bool has_slow_path);
 extern void paxos_row_check_bytes(Relation rel, Size bytes);
 
-/* Measures a row, and raises 54000 if it exceeds PAXOS_MAX_ROW_BYTES.  'described' is NULL, or its columns in a write set. */
-extern void paxos_row_check_size(Relation rel, TupleTableSlot *row, const PaxosColumn *described);
+/* Measures a row, and raises 54000 if it exceeds PAXOS_MAX_ROW_BYTES.  'texts' has, for each column, its text or NULL; or is NULL. */
+extern void paxos_row_check_size(Relation rel, TupleTableSlot *row, char *const *texts);
 
 /*
  * Raises 54000 unless the row fits into a page however another node stores it.  This node can have values compressed or
