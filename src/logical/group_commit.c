@@ -25,6 +25,7 @@
 #include "commands/trigger.h"
 #include "replication/logicallauncher.h"
 #include "replication/logicalproto.h"
+#include "replication/logicalworker.h"
 #include "replication/walreceiver.h"
 #include "replication/worker_internal.h"
 #include "storage/ipc.h"
