@@ -35,7 +35,10 @@
  */
 #include "postgres.h"
 
+#include "access/heaptoast.h"
 #include "access/table.h"
+#include "access/toast_compression.h"
+#include "access/toast_internals.h"
 #include "access/xact.h"
 #include "nodes/pg_list.h"
 #include "utils/builtins.h"
@@ -113,24 +116,45 @@ open_changes(void)
 	return table_open(paxos_internal_relid("change"), RowExclusiveLock);
 }
 
+/* PostgreSQL's default method would take longer than all the rest of a large change. */
+static Datum
+compressed(Datum json)
+{
+#ifdef USE_LZ4
+	Datum smaller = VARSIZE(DatumGetPointer(json)) > TOAST_TUPLE_THRESHOLD
+						? toast_compress_datum(json, TOAST_LZ4_COMPRESSION)
+						: PointerGetDatum(NULL);
+
+	if (DatumGetPointer(smaller) != NULL)
+		return smaller;
+#endif
+	return json;
+}
+
 /*
  * What jsonb cannot hold even as a string would keep everybody from reading on, and twice that is no row.
  * No statement makes such rows; a definition can.
  */
 static Datum
-image(int64 table_id, TupleTableSlot *row)
+image(const char *json)
 {
-	char *json = PaxosHasVirtualColumns(row->tts_tupleDescriptor)
-					 ? paxos_json_with_virtual(paxos_table_relid(table_id), row)
-					 : paxos_row_json(row);
-
 	if (strlen(json) > PAXOS_MAX_JSONB_STRING)
 		ereport(ERROR, (errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
 						errmsg("row is too large for its change to be recorded"),
 						errdetail("As JSON it has %zu bytes; it may have %d.", strlen(json),
 								  PAXOS_MAX_JSONB_STRING),
 						errhint("paxos_record_changes() can end the recording of the table.")));
-	return CStringGetTextDatum(json);
+	return compressed(CStringGetTextDatum(json));
+}
+
+static char *
+json_of(int64 table_id, TupleTableSlot *row)
+{
+	if (row == NULL)
+		return NULL;
+	return PaxosHasVirtualColumns(row->tts_tupleDescriptor)
+			   ? paxos_json_with_virtual(paxos_table_relid(table_id), row)
+			   : paxos_row_json(row);
 }
 
 static void
@@ -139,16 +163,26 @@ put(int64 table_id, char op, TupleTableSlot *old, TupleTableSlot *new, int64 row
 	Relation rel = open_changes();
 	Datum values[PAXOS_CHANGE_COLUMNS] = {0};
 	bool nulls[PAXOS_CHANGE_COLUMNS] = {false};
+	char *old_json;
+	char *new_json;
 
+	if (old != NULL && new != NULL && old->tts_tupleDescriptor == new->tts_tupleDescriptor &&
+		!PaxosHasVirtualColumns(new->tts_tupleDescriptor))
+		paxos_row_versions_json(old, new, &old_json, &new_json);
+	else
+	{
+		old_json = json_of(table_id, old);
+		new_json = json_of(table_id, new);
+	}
 	values[PAXOS_CHANGE_TABLE_ID - 1] = Int64GetDatum(table_id);
 	values[PAXOS_CHANGE_POSITION - 1] = Int64GetDatum(at);
 	values[PAXOS_CHANGE_NUMBER - 1] = Int32GetDatum(number++);
 	values[PAXOS_CHANGE_OP - 1] = CharGetDatum(op);
 	values[PAXOS_CHANGE_LOG_TIME - 1] = Int64GetDatum((int64) log_time);
 	if (old != NULL)
-		values[PAXOS_CHANGE_OLD - 1] = image(table_id, old);
+		values[PAXOS_CHANGE_OLD - 1] = image(old_json);
 	if (new != NULL)
-		values[PAXOS_CHANGE_NEW - 1] = image(table_id, new);
+		values[PAXOS_CHANGE_NEW - 1] = image(new_json);
 	values[PAXOS_CHANGE_ROWS - 1] = Int64GetDatum(rows);
 	nulls[PAXOS_CHANGE_OLD - 1] = old == NULL;
 	nulls[PAXOS_CHANGE_NEW - 1] = new == NULL;

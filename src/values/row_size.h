@@ -43,8 +43,8 @@ extern void paxos_row_check_fast_path(const char *table, Size bytes, Size limit,
 									  bool has_slow_path);
 extern void paxos_row_check_bytes(Relation rel, Size bytes);
 
-/* Measures a row, and raises 54000 if it exceeds PAXOS_MAX_ROW_BYTES. */
-extern void paxos_row_check_size(Relation rel, TupleTableSlot *row);
+/* Measures a row, and raises 54000 if it exceeds PAXOS_MAX_ROW_BYTES.  'texts' has, for each column, its text or NULL; or is NULL. */
+extern void paxos_row_check_size(Relation rel, TupleTableSlot *row, char *const *texts);
 
 /*
  * Raises 54000 unless the row fits into a page however another node stores it.  This node can have values compressed or
