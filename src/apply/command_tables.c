@@ -125,7 +125,7 @@ paxos_touched_note(const PaxosCommand *command, const PaxosCommandResult *result
 				if (set->tables[i].table_id == PAXOS_KV_EXPIRY_TABLE_ID) /* the keeper's bell */
 					paxos_change_wait_note(&outcome->changed, PAXOS_SESSION_TABLE_ID);
 				if (set->tables[i].table_id == PAXOS_LOCK_TABLE_ID)
-					paxos_lock_wait_note_all(&outcome->freed);
+					paxos_locks_freed_by_set(set, i, &outcome->freed);
 			}
 			break;
 		case PAXOS_COMMAND_DDL:

@@ -15,6 +15,9 @@
  * A transaction that knows its next rows can also have them kept *ahead*, without advice.  These locks serve only that
  * transaction and end with it.  It still takes its own locks one by one, so other transactions cannot tell.
  *
+ * One that does not know them can have the table kept ahead, as an implicit lock.  That is granted beside the row locks of other
+ * nodes, but costs each of their further rows an inquiry.  So it is given back when it has caused more round trips than it has saved.
+ *
  * A run has one place, which its key gives, and is forgotten if another needs that.  Nothing depends on advice.
  *
  * Not its business: the messages by which locks are kept and recalled (px_lock_manager.c).
@@ -273,6 +276,18 @@ px_lock_keep_find_of(px_lock_table *t, uint32_t keeper, const px_lock *lock, px_
 			break;
 	}
 	return ref;
+}
+
+px_lock_ref
+px_lock_keep_table_ahead(px_lock_table *t, const px_lock *row)
+{
+	px_lock table = *row;
+
+	if (t->n_implicit == 0 || row->scope != PX_LOCK_ROW)
+		return 0;
+	table.key = px_key_any(row->table);
+	table.scope = PX_LOCK_IMPLICIT;
+	return px_lock_keep_find_of(t, PX_LOCK_AHEAD_OF(row->owner), &table, PX_LOCK_GRANTED);
 }
 
 uint32_t

@@ -17,6 +17,10 @@
 /* A lock that is not used for so long is given back. */
 #define PX_KEEP_US UINT64_C(30000000)
 
+/* The credit of a table that is kept ahead.  A saved round trip adds one, and an inquiry costs one. */
+#define PX_KEEP_FIRST_CREDIT 8
+#define PX_KEEP_MOST_CREDIT 256
+
 /* It holds no pointers, and is followed by its arrays. */
 typedef struct px_lock_keep
 {
@@ -57,6 +61,9 @@ extern px_lock_ref px_lock_keep_find(px_lock_table *t, const px_lock *lock, px_l
 /* The same among those of one keeper on the node of 'lock'. */
 extern px_lock_ref px_lock_keep_find_of(px_lock_table *t, uint32_t keeper, const px_lock *lock,
 										px_lock_state state);
+
+/* The granted table that is kept ahead for the owner of a row lock, and has its modes; or 0. */
+extern px_lock_ref px_lock_keep_table_ahead(px_lock_table *t, const px_lock *row);
 
 /* The owner for a new kept lock.  If it still has one, that must be given back first. */
 extern uint32_t px_lock_keep_next_owner(px_lock_keep *k);

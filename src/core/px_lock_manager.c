@@ -20,6 +20,9 @@
  * Invariant: each private lock is included in a kept lock that the manager knows.  So before a node gives a kept lock
  * back, it reports the private ones.  That waits for no transaction, so a kept lock is never part of a deadlock.
  *
+ * A kept lock can be implicit, too.  Its node grants unmarked rows itself, and reports them without waiting for an answer.  So
+ * it has no list.  The answer to an inquiry follows those reports, and the manager then finds the row in its own table.
+ *
  * Nothing is durable, and nothing needs to be.  Locks make transactions wait; certification (px_window.c) keeps
  * the data right.
  *
@@ -44,6 +47,9 @@
 #define BAD_LINK_TIMEOUTS 3
 
 #define MARK_BYTES(capacity) (16 * (size_t) (capacity))
+
+/* With more marks no further table is kept ahead, so that the node soon has no implicit lock, and can clear them. */
+#define MANY_MARKS(capacity) (MARK_BYTES(capacity) / 2)
 
 /* What the manager has received from a node in this epoch. */
 typedef struct sender
@@ -94,6 +100,7 @@ struct px_locks
 
 	uint32_t own_implicit; /* held or awaited */
 	uint32_t n_inquiries;
+	uint64_t n_marks; /* at least as many as are set */
 
 	uint32_t n_actions;
 	uint32_t n_taken;
@@ -142,6 +149,7 @@ px_locks_init(void *memory, uint32_t capacity, px_node self, uint64_t instance, 
 	l->instance = l->last_id = l->random = instance;
 	px_lock_table_init(&l->table, capacity, secret);
 	px_lock_keep_init(keep(l), capacity);
+	l->n_marks = 8 * MARK_BYTES(capacity);
 	return l;
 }
 
@@ -228,6 +236,16 @@ static void
 mark(px_locks *l, uint64_t key)
 {
 	marks(l)[mark_of(l, key) / 8] |= (uint8_t) (1 << mark_of(l, key) % 8);
+	l->n_marks++;
+}
+
+static void
+count_own_implicit(px_locks *l)
+{
+	if (l->own_implicit++ > 0 || l->n_marks == 0)
+		return;
+	memset(marks(l), 0, MARK_BYTES(l->table.capacity));
+	l->n_marks = 0;
 }
 
 bool
@@ -346,7 +364,7 @@ answer_with_marks(px_locks *l, const px_lock *implicit)
 		else if (l->n_actions < MARK_ACTIONS(l->table.capacity))
 			act(l, PX_LOCK_SEND, implicit->node, PX_LOCK_MSG_MARK, &named);
 	}
-	if (implicit->node == l->self)
+	if (implicit->node == l->self || (n == 0 && px_lock_is_kept(implicit)))
 		answer(l, implicit);
 	else
 		act(l, PX_LOCK_SEND, implicit->node, PX_LOCK_MSG_ANSWER, implicit)->count = n;
@@ -430,7 +448,10 @@ decide_kept(px_locks *l, px_lock_ref ref)
 			 rows_are_idle && (r = px_lock_keep_next_row(&l->table, request, r)) != 0;)
 			recall(l, px_lock_at(&l->table, r));
 	}
-	answer(l, request);
+	if (request->scope == PX_LOCK_IMPLICIT && request->state == PX_LOCK_GRANTED)
+		answer_with_marks(l, request);
+	else
+		answer(l, request);
 }
 
 /* Returns whether it has granted the lock. */
@@ -561,6 +582,30 @@ remove_locks(px_locks *l, px_node node, uint32_t owner, uint64_t from_id, px_slo
 	return n;
 }
 
+/* A node has granted itself this row.  An inquiry that has crossed the report is void, and its request must wait. */
+static void
+take_reported_row(px_locks *l, const px_lock *row)
+{
+	px_lock_table *t = &l->table;
+	px_lock_ref table = t->unreserved >= t->capacity / 2 ? px_lock_keep_table_ahead(t, row) : 0;
+	bool crossed = false;
+
+	/* Further rows would take the room that is reserved for small transactions. */
+	if (table != 0)
+		recall(l, px_lock_at(t, table));
+	for (px_lock_ref r = 0; (r = px_lock_next_of_key(t, row->key, r)) != 0;)
+	{
+		if (px_lock_inquiry_at(t, r)->state != PX_INQUIRY_OPEN ||
+			!px_lock_blocks(row, px_lock_at(t, r)))
+			continue;
+		*px_lock_inquiry_at(t, r) = (px_lock_inquiry){0};
+		px_lock_at(t, r)->slot = 0;
+		crossed = true;
+	}
+	if (crossed)
+		decide_key(l, row->key);
+}
+
 static void
 add_remote(px_locks *l, px_node from, px_lock lock)
 {
@@ -571,7 +616,9 @@ add_remote(px_locks *l, px_node from, px_lock lock)
 	if (lock.state == PX_LOCK_WAITING && (!px_lock_is_kept(&lock) || px_lock_is_ahead(&lock)))
 		lock.flags |= px_lock_keep_advise(keep(l), &l->table, &lock, l->now);
 	ref = px_lock_add(&l->table, &lock);
-	if (ref != 0)
+	if (ref != 0 && lock.state == PX_LOCK_GRANTED && lock.scope == PX_LOCK_ROW)
+		take_reported_row(l, &lock);
+	else if (ref != 0)
 		decide(l, ref);
 	else if (lock.state == PX_LOCK_WAITING)
 	{
@@ -705,6 +752,24 @@ take_recall(px_locks *l, const px_lock *named)
 		give_back(l, named->owner);
 }
 
+/* The rows of a table that is kept ahead have all been reported, so the answer is always no. */
+static void
+take_inquiry(px_locks *l, const px_lock_message *m)
+{
+	px_lock *table;
+
+	if (!px_lock_is_kept(&m->lock))
+	{
+		keep_inquiry(l, &m->lock);
+		return;
+	}
+	mark(l, m->lock.key);
+	table = find_named(l, &m->lock);
+	if (table != NULL && table->credit-- == 0)
+		give_back_from(l, table->owner, table->id);
+	px_locks_answer_inquiry(l, *m, false);
+}
+
 /* The others would have to wait for the answers of a slow node, or for the failure of one that stops. */
 static bool
 may_keep(const px_locks *l)
@@ -769,9 +834,11 @@ find_cover(px_locks *l, const px_lock *lock)
 
 	if ((lock->flags & PX_LOCK_RESERVED) != 0 || t->unreserved <= UNRESERVED_PRIVATE(t->capacity))
 		kept = px_lock_keep_find(t, lock, PX_LOCK_GRANTED);
-	return kept != 0
-			   ? kept
-			   : px_lock_keep_find_of(t, PX_LOCK_AHEAD_OF(lock->owner), lock, PX_LOCK_GRANTED);
+	if (kept == 0 && lock->scope != PX_LOCK_IMPLICIT)
+		kept = px_lock_keep_find_of(t, PX_LOCK_AHEAD_OF(lock->owner), lock, PX_LOCK_GRANTED);
+	if (kept == 0 && l->own_implicit > 0 && !px_locks_is_marked(l, lock->key))
+		kept = px_lock_keep_table_ahead(t, lock);
+	return kept;
 }
 
 static bool
@@ -785,6 +852,12 @@ grant_privately(px_locks *l, px_lock_ref ref)
 		(kept = find_cover(l, lock)) == 0)
 		return false;
 	px_lock_grant(t, lock, px_lock_at(t, kept)->slot);
+	if (px_lock_at(t, kept)->scope == PX_LOCK_IMPLICIT)
+	{
+		px_lock_at(t, kept)->credit += px_lock_at(t, kept)->credit < PX_KEEP_MOST_CREDIT;
+		tell_manager(l, PX_LOCK_MSG_LOCK, lock);
+		return true;
+	}
 	lock->flags |= PX_LOCK_PRIVATE;
 	if (!px_lock_is_ahead(px_lock_at(t, kept)))
 		*px_lock_keep_used_at(keep(l), px_lock_at(t, kept)->owner) = l->now;
@@ -804,6 +877,7 @@ forget_kept(px_locks *l)
 			continue;
 		if (lock->node == l->self && !px_lock_is_ahead(lock))
 			*px_lock_keep_used_at(keep(l), lock->owner) = 0;
+		l->own_implicit -= lock->node == l->self && lock->scope == PX_LOCK_IMPLICIT;
 		px_lock_remove(&l->table, ref, 0);
 	}
 }
@@ -910,7 +984,10 @@ take_answer(px_locks *l, const px_lock *decided, uint32_t n_marks)
 	if (lock == NULL)
 		return;
 	if (lock->slot < n_marks)
+	{
 		memset(marks(l), 0xff, MARK_BYTES(l->table.capacity));
+		l->n_marks = 8 * MARK_BYTES(l->table.capacity);
+	}
 	lock->state = decided->state;
 	l->committed = px_max64(l->committed, decided->slot);
 
@@ -1027,7 +1104,7 @@ px_locks_receive(px_locks *l, px_node from, const px_lock_message *m)
 			break;
 		case PX_LOCK_MSG_INQUIRE:
 			if (order == 0)
-				keep_inquiry(l, &m->lock);
+				take_inquiry(l, m);
 			break;
 		case PX_LOCK_MSG_RECALL:
 			take_recall(l, &m->lock);
@@ -1169,8 +1246,8 @@ px_locks_request(px_locks *l, const px_lock *request)
 	ref = px_lock_add(&l->table, &lock);
 	if (ref == 0)
 		return 0;
-	if (lock.scope == PX_LOCK_IMPLICIT && l->own_implicit++ == 0)
-		memset(marks(l), 0, MARK_BYTES(l->table.capacity));
+	if (lock.scope == PX_LOCK_IMPLICIT)
+		count_own_implicit(l);
 	px_locks_activate(l);
 	if (grant_privately(l, ref))
 		return lock.id;
@@ -1200,10 +1277,13 @@ px_locks_keep_ahead(px_locks *l, const px_lock *request)
 					.owner = PX_LOCK_AHEAD_OF(request->owner),
 					.node = l->self,
 					.modes = request->modes,
-					.scope = request->scope};
+					.scope = request->scope,
+					.credit = PX_KEEP_FIRST_CREDIT};
+	bool is_table = lock.scope == PX_LOCK_IMPLICIT;
 
-	PX_ASSERT(px_lock_is_ahead(&lock) && lock.scope <= PX_LOCK_INTENT);
+	PX_ASSERT(px_lock_is_ahead(&lock) && lock.scope != PX_LOCK_TABLE);
 	if (!l->member || manages(l) || !may_keep(l) ||
+		(is_table && l->own_implicit > 0 && l->n_marks > MANY_MARKS(t->capacity)) ||
 		(lock.scope == PX_LOCK_ROW && !px_locks_needs_message(l, request)) ||
 		px_lock_keep_find_of(t, lock.owner, &lock, PX_LOCK_GRANTED) != 0 ||
 		px_lock_keep_find_of(t, lock.owner, &lock, PX_LOCK_WAITING) != 0)
@@ -1211,14 +1291,23 @@ px_locks_keep_ahead(px_locks *l, const px_lock *request)
 	lock.id = ++l->last_id;
 	if (px_lock_add(t, &lock) == 0)
 		return;
+	if (is_table)
+		count_own_implicit(l);
 	l->requests++;
 	tell_manager(l, PX_LOCK_MSG_LOCK, &lock);
 }
 
 void
-px_locks_give_back_ahead(px_locks *l, uint32_t owner)
+px_locks_give_back_ahead(px_locks *l, uint32_t owner, bool all)
 {
-	give_back_from(l, PX_LOCK_AHEAD_OF(owner), 0);
+	px_lock_table *t = &l->table;
+	uint32_t keeper = PX_LOCK_AHEAD_OF(owner);
+	px_lock_ref last = 0;
+
+	while (!all && (last = px_lock_next_of_owner(t, l->self, keeper, last)) != 0 &&
+		   px_lock_at(t, last)->scope != PX_LOCK_IMPLICIT)
+		continue;
+	give_back_from(l, keeper, last != 0 ? px_lock_at(t, last)->id + 1 : 0);
 }
 
 px_lock_state

@@ -63,9 +63,13 @@ extern bool px_locks_needs_message(px_locks *l, const px_lock *request);
 /*
  * The owner, a number below 2^30, will probably make this request soon.  Asks to keep the lock ahead, so that the request
  * needs no message.  A row must follow its intent lock.  The owner must give these locks back when it ends, or earlier.
+ *
+ * An implicit lock stands for requests for any rows of its table.  Managers before version 7 do not understand that.
  */
 extern void px_locks_keep_ahead(px_locks *l, const px_lock *request);
-extern void px_locks_give_back_ahead(px_locks *l, uint32_t owner);
+
+/* Unless 'all', only those that were asked for after the last table. */
+extern void px_locks_give_back_ahead(px_locks *l, uint32_t owner, bool all);
 
 /*
  * May another transaction have locked this row?  If not, the holder of an implicit lock may add the row to its own

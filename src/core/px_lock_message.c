@@ -61,6 +61,7 @@ px_lock_message_get(const uint8_t *from, size_t len, px_lock_message *m)
 	m->lock.table = (int64_t) get(&from, 8);
 	m->lock.owner = (uint32_t) get(&from, 4);
 	m->lock.node = 0;
+	m->lock.credit = 0;
 	m->lock.modes = (uint8_t) get(&from, 1);
 	m->lock.scope = (uint8_t) get(&from, 1);
 	m->lock.flags = (uint8_t) get(&from, 1);

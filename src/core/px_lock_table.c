@@ -134,6 +134,9 @@ px_lock_remove(px_lock_table *t, px_lock_ref ref, px_slot committed)
 	px_slot *slot = released_at(t, e->lock.key, e->lock.scope == PX_LOCK_INTENT);
 	px_lock_ref *link = &t->of_key[bucket(t, e->lock.key)];
 
+	/* The rows that were granted under it have their own releases. */
+	if (e->lock.scope == PX_LOCK_IMPLICIT && px_lock_is_kept(&e->lock))
+		committed = 0;
 	*slot = px_max64(*slot, committed);
 
 	/* Its intent lock may have been private. */

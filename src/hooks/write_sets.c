@@ -15,6 +15,7 @@
 #include "feed/kv_version.h"
 #include "large_objects/apply.h"
 #include "large_objects/capture.h"
+#include "leases/advisory.h"
 #include "leases/advisory_fence.h"
 #include "leases/fence.h"
 #include "logical/apply.h"
@@ -82,6 +83,9 @@ const PaxosSetFeature paxos_set_features[] = {
 	{.table_id = PAXOS_LARGE_OBJECT_TABLE_ID,
 	 .describe = paxos_large_object_describe,
 	 .apply_rows = paxos_large_objects_apply},
+
+	/* the release of advisory locks: last, when it is known whether the set has parts */
+	{.put = paxos_advisory_put_releases},
 };
 
 const PaxosSetFeature *const paxos_set_features_end =

@@ -17,9 +17,9 @@
  * keeper ends the connection before any other node can end the session.  Writes that the connection has
  * sent by then are fenced (leases/advisory_fence.c).
  *
- * The places of a transaction are given up when its locks have been released: its changes have been
- * decided by then, so who has the lock next sees them.  That is waited for, a little, so that a client that
- * has heard of its COMMIT finds the lock free on any node.
+ * The places of a transaction are deleted by its write set if possible (leases/release_in_set.c).  Otherwise they
+ * are given up when its locks have been released: its changes have been decided by then, so who has the lock next sees
+ * them.  That is waited for, a little, so that a client that has heard of its COMMIT finds the lock free on any node.
  *
  * An upgrade of a shared lock waits for the sharers on this node first, and then for those on others
  * (leases/lock_queue.c).  A session that shares the local lock, but still waits in the queue, may be behind
@@ -40,6 +40,7 @@
  */
 #include "postgres.h"
 
+#include "access/transam.h"
 #include "access/xact.h"
 #include "access/xlog.h"
 #include "catalog/pg_type.h"
@@ -67,6 +68,7 @@
 #include "leases/advisory_fence.h"
 #include "leases/advisory_undo.h"
 #include "leases/lock_request.h"
+#include "leases/release_in_set.h"
 #include "leases/session.h"
 #include "session/wait.h"
 #include "tables/table.h"
@@ -136,6 +138,8 @@ typedef struct Taken
 	LOCKMODE least;      /* NoLock, ShareLock or ExclusiveLock */
 	LOCKMODE most;       /* ShareLock or ExclusiveLock */
 	bool of_transaction; /* perhaps */
+	bool outlasts_set;   /* perhaps: the session holds it, too, or a command about it is on its way */
+	TransactionId deleted_by; /* the transaction whose write set releases it, or invalid */
 	PaxosPlace place;    /* its name is in TopMemoryContext */
 } Taken;
 
@@ -236,6 +240,46 @@ send_due(int n, bool wait)
 	return sent;
 }
 
+void
+paxos_advisory_put_releases(PaxosPartRows *rows)
+{
+	const PaxosPlace *places[PAXOS_RELEASES_IN_SET];
+	Taken *ending[PAXOS_RELEASES_IN_SET];
+	int n = 0;
+
+	for (Taken *t = taken; t < taken + n_taken; t++)
+	{
+		if (!t->of_transaction || t->outlasts_set || t->least != t->most)
+			continue;
+		if (n == PAXOS_RELEASES_IN_SET)
+			return;
+		ending[n] = t;
+		places[n++] = &t->place;
+	}
+	for (int i = paxos_release_in_set(rows, places, n) - 1; i >= 0; i--)
+		ending[i]->deleted_by = GetCurrentTransactionId();
+}
+
+void
+paxos_advisory_hold_past_set(void)
+{
+	for (int i = 0; i < n_taken; i++)
+		taken[i].outlasts_set = true;
+}
+
+static void
+forget_released_by_set(void)
+{
+	for (int i = n_taken - 1; i >= 0; i--)
+	{
+		if (TransactionIdIsValid(taken[i].deleted_by) &&
+			TransactionIdDidCommit(taken[i].deleted_by))
+			forget(&taken[i]);
+		else
+			taken[i].deleted_by = InvalidTransactionId;
+	}
+}
+
 /*
  * Give up the places of locks that PostgreSQL says are held no more.  If that is not heard of in time it is
  * sent again at the next occasion; and if nothing else is held the session goes at once, which the keeper repeats
@@ -249,6 +293,7 @@ settle(bool wait)
 
 	if (n_taken == 0 || proc_exit_inprogress || paxos_retry_awaits_set)
 		return;
+	forget_released_by_set();
 	for (int i = 0; i < n_taken; i++)
 	{
 		taken[i].least = mode_held(&taken[i]);
@@ -257,9 +302,7 @@ settle(bool wait)
 	}
 	if (!holds)
 		paxos_advisory_lease = 0;
-	if (n == 0)
-		return;
-	if (send_due(n, wait))
+	if (n == 0 || send_due(n, wait))
 	{
 		for (int i = n_taken - 1; i >= 0; i--)
 		{
@@ -494,6 +537,7 @@ upgrade_place(const LOCKTAG *tag, const char *name, const Function *f, px_usec d
 
 		/* After an error the place may be exclusive, and settle() must make it shared again. */
 		t->most = ExclusiveLock;
+		t->outlasts_set = true;
 		if (paxos_place_upgrade(&t->place, &find_taken(&request)->place))
 		{
 			t->least = ExclusiveLock;
@@ -547,7 +591,9 @@ take(const LOCKTAG *tag, char *name, const Function *f)
 	do
 		outcome = take_both(tag, name, f, held, deadline);
 	while (outcome == STEPPED_BACK);
-	if (outcome == ACQUIRED && !f->of_session)
+	if (outcome == ACQUIRED && f->of_session)
+		find_taken(tag)->outlasts_set = true;
+	else if (outcome == ACQUIRED)
 		find_taken(tag)->of_transaction = true;
 	return outcome == ACQUIRED;
 }

@@ -7,6 +7,8 @@
 
 #include "nodes/primnodes.h"
 
+struct PaxosPartRows;
+
 /* paxos.advisory_locks */
 typedef enum PaxosAdvisoryLocks
 {
@@ -37,6 +39,10 @@ extern void paxos_advisory_take_named(const char *name);
 extern char *paxos_advisory_named(const char *name);
 
 extern void paxos_advisory_install(void);
+
+/* Lets the write set release the locks that end with its transaction; and: this transaction's set must not. */
+extern void paxos_advisory_put_releases(struct PaxosPartRows *rows);
+extern void paxos_advisory_hold_past_set(void);
 
 extern void paxos_advisory_before_prepare(void);
 extern void paxos_advisory_after_locks(bool committed, bool top_level);

@@ -402,19 +402,33 @@ paxos_places_of_session(int64 session, Snapshot snapshot)
 	return paxos_places_from(session, "", PG_INT32_MAX, snapshot);
 }
 
+static void
+note_freed(int n_key, const PaxosColumn *key, PaxosFreed *freed)
+{
+	for (int i = 0; i < n_key; i++)
+	{
+		if (key[i].attnum == PAXOS_LOCK_NAME)
+			paxos_lock_wait_note(freed, paxos_lock_upgraded(key[i].text));
+	}
+}
+
+void
+paxos_locks_freed_by_set(const PaxosWriteSet *set, int table, PaxosFreed *freed)
+{
+	for (int i = 0; i < set->n_rows; i++)
+	{
+		if (set->rows[i].table == table)
+			note_freed(set->rows[i].n_key, set->rows[i].key, freed);
+	}
+}
+
 /* Of a session that ends the locks are free at once, and its places are deleted later. */
 void
 paxos_locks_freed(const PaxosKeyedOp *op, PaxosFreed *freed)
 {
 	if (op->table_id == PAXOS_LOCK_TABLE_ID &&
 		(op->verb == PAXOS_VERB_DELETE || op->verb == PAXOS_VERB_UPDATE))
-	{
-		for (int i = 0; i < op->n_key; i++)
-		{
-			if (op->key[i].attnum == PAXOS_LOCK_NAME)
-				paxos_lock_wait_note(freed, paxos_lock_upgraded(op->key[i].text));
-		}
-	}
+		note_freed(op->n_key, op->key, freed);
 	else if (op->table_id == PAXOS_SESSION_TABLE_ID && op->verb == PAXOS_VERB_UPDATE)
 	{
 		for (int i = 0; i < op->n_sets; i++)

@@ -114,4 +114,7 @@ extern List *paxos_places_from(int64 session, const char *from, int most, Snapsh
 /* Learner: adds the locks that may have got another holder by this operation. */
 extern void paxos_locks_freed(const PaxosKeyedOp *op, PaxosFreed *freed);
 
+/* The same for a write set without parts, among whose tables paxos.lock has this number. */
+extern void paxos_locks_freed_by_set(const PaxosWriteSet *set, int table, PaxosFreed *freed);
+
 #endif /* PAXOS_LEASES_LOCK_QUEUE_H */

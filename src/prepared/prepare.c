@@ -299,6 +299,7 @@ paxos_prepare_hidden(char *gid)
 	error_context_stack = &context;
 	if (!paxos_notified_by_log())
 		AtPrepare_Notify();
+	paxos_advisory_hold_past_set();
 	as = describe(gid, &locks);
 	(void) paxos_writeset_prepare(&as);
 	error_context_stack = context.previous;

@@ -49,6 +49,7 @@
 #include "row_locks/lock_key.h"
 #include "row_locks/manager.h"
 #include "row_locks/read_ahead.h"
+#include "row_locks/table_ahead.h"
 #include "row_locks/transaction.h"
 #include "schedulers/cron.h"
 #include "session/row_priority.h"
@@ -105,11 +106,16 @@ want_row(PaxosRowLocks *wanted, PaxosLockKeys *keys, TupleTableSlot *row, uint8 
 		paxos_row_locks_add(wanted, paxos_lock_key_of_row(keys, row), mode);
 }
 
-/* The unique values that a change adds or removes.  Either row may be NULL. */
+/*
+ * The unique values that a change adds or removes.  Either row may be NULL.  A transaction that has emptied or rewritten the
+ * table keeps out all other writers.
+ */
 static void
 want_values(PaxosRowLocks *wanted, PaxosLockKeys *keys, Relation rel, TupleTableSlot *before,
 			TupleTableSlot *after)
 {
+	if (PaxosNewFileSubid(rel) != InvalidSubTransactionId)
+		return;
 	for (int i = 0; i < paxos_lock_keys_count(keys); i++)
 	{
 		uint64 old_key;
@@ -167,12 +173,15 @@ paxos_row_locks_of_change(PaxosRowLocks *wanted, Relation rel, TupleTableSlot *b
 						after);
 }
 
-/* If this row costs a round trip, the statement's next rows can share it. */
+/* If this row costs a round trip, the next rows can share it. */
 static inline bool
 acquire(PaxosRowLocks *wanted, Relation rel, LockWaitPolicy policy)
 {
-	if (paxos_readers_ahead != NULL && paxos_row_locks_need_message(wanted))
-		paxos_read_ahead_before_message(rel);
+	bool has_waited = paxos_row_locks_waits() >= PAXOS_TABLE_AHEAD_AFTER;
+
+	if ((paxos_readers_ahead != NULL || has_waited) && paxos_row_locks_need_message(wanted) &&
+		!paxos_read_ahead_before_message(rel) && has_waited)
+		paxos_table_ahead_before_message(rel, wanted);
 	return paxos_row_locks_acquire(wanted, policy);
 }
 

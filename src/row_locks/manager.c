@@ -114,6 +114,9 @@ run_actions(px_locks *locks)
 		px_lock_message_put(&action.message, bytes);
 		if (action.kind == PX_LOCK_REPLY)
 			(void) paxos_mailbox_reply(action.to, PAXOS_MAIL_ROW_LOCKS, bytes, sizeof(bytes));
+		else if (action.message.kind == PX_LOCK_MSG_LOCK &&
+				 action.message.lock.state == PX_LOCK_GRANTED)
+			(void) paxos_mailbox_send_later(action.to, PAXOS_MAIL_ROW_LOCKS, bytes, sizeof(bytes));
 		else
 			(void) paxos_mailbox_send(action.to, PAXOS_MAIL_ROW_LOCKS, bytes, sizeof(bytes));
 	}
@@ -280,13 +283,13 @@ paxos_lock_manager_keep_ahead(const px_lock *locks, int n)
 }
 
 void
-paxos_lock_manager_give_back_ahead(void)
+paxos_lock_manager_give_back_ahead(bool all)
 {
 	px_locks *l = enter();
 
 	if (l == NULL)
 		return;
-	px_locks_give_back_ahead(l, (uint32) MyProcPid);
+	px_locks_give_back_ahead(l, (uint32) MyProcPid, all);
 	leave(l);
 }
 

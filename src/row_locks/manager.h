@@ -36,7 +36,7 @@ extern bool paxos_lock_manager_is_here(void);
 /* As px_locks_needs_message(), px_locks_keep_ahead() and px_locks_give_back_ahead(), for this process. */
 extern bool paxos_lock_manager_needs_message(const px_lock *locks, int n);
 extern void paxos_lock_manager_keep_ahead(const px_lock *locks, int n);
-extern void paxos_lock_manager_give_back_ahead(void);
+extern void paxos_lock_manager_give_back_ahead(bool all);
 
 /* The name of the key file in which a process lists the rows of its implicit locks. */
 extern PaxosKeyFileName paxos_lock_manager_list_of(int pid);

@@ -37,6 +37,9 @@
 #define BATCH_ROWS 256
 #define BATCH_BYTES ((Size) 1024 * 1024)
 
+/* With fewer rows for each message, the table is kept ahead, too (row_locks/table_ahead.c). */
+#define ROWS_PER_MESSAGE 64
+
 /* How often the rows of a batch have needed a message, in one table or partition. */
 typedef struct Messages
 {
@@ -53,6 +56,7 @@ typedef struct Batch
 		*after;       /* the row that follows them, still in the source's slot; NULL at its end */
 	ErrorData *error; /* or what the source has raised instead */
 	List *messages;
+	int n_messages; /* in all tables */
 	uint64 drawn[BATCH_ROWS];
 	int n_drawn;
 } Batch;
@@ -310,7 +314,7 @@ ask_for_batch(PaxosReader *reader, Relation rel)
 							  batch->n - batch->taken);
 }
 
-void
+bool
 paxos_read_ahead_before_message(Relation rel)
 {
 	for (PaxosReader *reader = paxos_readers_ahead; reader != NULL; reader = reader->next)
@@ -318,10 +322,12 @@ paxos_read_ahead_before_message(Relation rel)
 		if (!is_storing(reader) || !paxos_statement_stores_in(reader->modify, rel))
 			continue;
 		reader->far = true;
-		if (reader->batch != NULL && reader->batch->taken < reader->batch->n)
-			ask_for_batch(reader, rel);
-		return;
+		if (reader->batch == NULL || reader->batch->taken == reader->batch->n)
+			return false;
+		ask_for_batch(reader, rel);
+		return ++reader->batch->n_messages <= reader->batch->n / ROWS_PER_MESSAGE;
 	}
+	return false;
 }
 
 /* ---- the start of a statement ---- */

@@ -90,6 +90,7 @@ static Unawaited unawaited[MOST_UNAWAITED];
 static int n_unawaited = 0;
 
 static bool keeps_ahead = false;
+static uint64 n_waits = 0;
 
 /* The request that is being waited for; an error leaves it to the abort. */
 static uint64 pending_id = 0;
@@ -154,8 +155,7 @@ void
 paxos_row_locks_give_back_ahead(void)
 {
 	if (keeps_ahead)
-		paxos_lock_manager_give_back_ahead();
-	keeps_ahead = false;
+		paxos_lock_manager_give_back_ahead(false);
 }
 
 void
@@ -168,8 +168,11 @@ paxos_row_locks_at_end(void)
 
 		release_unawaited(TopSubTransactionId, committed);
 		release_since(0, committed);
-		paxos_row_locks_give_back_ahead();
+		if (keeps_ahead)
+			paxos_lock_manager_give_back_ahead(true);
+		keeps_ahead = false;
 	}
+	n_waits = 0;
 	forget_list(false);
 }
 
@@ -320,6 +323,7 @@ request_once(const PaxosRowLocks *wanted, const px_lock *locks, int n, bool may_
 	if (state != PX_LOCK_WAITING)
 		return state;
 	elog(DEBUG1, "waiting for the row lock manager");
+	n_waits++;
 	shown = paxos_waits_begin(PAXOS_WAIT_ROW_LOCK, wanted->table_id);
 	paxos_deadlock_wait_begin();
 	PG_TRY();
@@ -588,6 +592,24 @@ paxos_row_locks_keep_ahead(PaxosRowLocks *wanted)
 		return;
 	keeps_ahead = true;
 	paxos_lock_manager_keep_ahead(with_intent(wanted, 0), wanted->n + 1);
+}
+
+void
+paxos_row_locks_keep_table_ahead(int64 table_id, uint8 modes)
+{
+	px_lock locks[2] = {{.key = px_key_any(table_id), .table = table_id, .modes = modes}};
+
+	locks[1] = locks[0];
+	locks[0].scope = PX_LOCK_INTENT;
+	locks[1].scope = PX_LOCK_IMPLICIT;
+	keeps_ahead = true;
+	paxos_lock_manager_keep_ahead(locks, lengthof(locks));
+}
+
+uint64
+paxos_row_locks_waits(void)
+{
+	return n_waits;
 }
 
 static uint8

@@ -40,8 +40,14 @@ extern bool paxos_row_locks_need_message(PaxosRowLocks *wanted);
 /* Asks this node to keep them ahead, so that acquiring them later needs no message.  Nothing is locked yet. */
 extern void paxos_row_locks_keep_ahead(PaxosRowLocks *wanted);
 
-/* Gives back what is kept ahead.  The locks that have been acquired stay. */
+/* The same for any rows of a table, in these modes. */
+extern void paxos_row_locks_keep_table_ahead(int64 table_id, uint8 modes);
+
+/* Gives back the rows that are kept ahead.  The locks that have been acquired stay. */
 extern void paxos_row_locks_give_back_ahead(void);
+
+/* How often the transaction has waited for the lock manager. */
+extern uint64 paxos_row_locks_waits(void);
 
 /*
  * Requests them without waiting for the answer, because no other transaction can commit a change under them.  Returns

@@ -23,6 +23,9 @@
 /* Large enough for a report of all row locks of a node. */
 #define QUEUE_BYTES (4 * 1024 * 1024)
 
+/* Messages that can wait are sent when they fill so much. */
+#define GATHERED_BYTES (16 * 1024)
+
 typedef struct Header
 {
 	uint16 kind;
@@ -33,6 +36,7 @@ typedef struct Mailbox
 {
 	uint32 used; /* the proposer reads it without the lock, to see that it is 0 */
 	bool overflowed;
+	bool announced; /* the proposer has been woken for them */
 	char queue[QUEUE_BYTES]; /* for each message its destination, then its encoding */
 } Mailbox;
 
@@ -60,6 +64,7 @@ paxos_mailbox_shmem_init(void)
 		return;
 	mailbox->used = 0;
 	mailbox->overflowed = false;
+	mailbox->announced = false;
 }
 
 static Header
@@ -76,15 +81,14 @@ enqueue(const void *bytes, uint32 len)
 	mailbox->used += len;
 }
 
-bool
-paxos_mailbox_send(px_node to, PaxosMailKind kind, const void *data, uint32 len)
+static bool
+post(px_node to, PaxosMailKind kind, const void *data, uint32 len, bool urgent)
 {
 	Header header = header_for(kind, len);
-	bool was_empty;
+	bool wakes;
 	bool fits;
 
 	LWLockAcquire(mailbox_lock, LW_EXCLUSIVE);
-	was_empty = mailbox->used == 0;
 	fits = !mailbox->overflowed && mailbox->used + sizeof(to) + sizeof(header) + len <= QUEUE_BYTES;
 	if (fits)
 	{
@@ -93,10 +97,24 @@ paxos_mailbox_send(px_node to, PaxosMailKind kind, const void *data, uint32 len)
 		enqueue(data, len);
 	}
 	mailbox->overflowed = !fits;
+	wakes = !mailbox->announced && (urgent || mailbox->used >= GATHERED_BYTES);
+	mailbox->announced |= wakes;
 	LWLockRelease(mailbox_lock);
-	if (was_empty)
+	if (wakes)
 		paxos_wake_proposer();
 	return fits;
+}
+
+bool
+paxos_mailbox_send(px_node to, PaxosMailKind kind, const void *data, uint32 len)
+{
+	return post(to, kind, data, len, true);
+}
+
+bool
+paxos_mailbox_send_later(px_node to, PaxosMailKind kind, const void *data, uint32 len)
+{
+	return post(to, kind, data, len, false);
 }
 
 bool
@@ -173,6 +191,7 @@ paxos_mailbox_drain(void (*take)(px_node to, const char *message, int len, void 
 	complete = !mailbox->overflowed;
 	mailbox->used = 0;
 	mailbox->overflowed = false;
+	mailbox->announced = false;
 	LWLockRelease(mailbox_lock);
 	return complete;
 }

@@ -48,8 +48,11 @@ extern const PaxosMailHandler paxos_mail_handlers[PAXOS_MAIL_KINDS];
  */
 extern bool paxos_mailbox_send(px_node to, PaxosMailKind kind, const void *data, uint32 len);
 
+/* The same for a message that nobody waits for.  It leaves with the next other one, or when many have gathered. */
+extern bool paxos_mailbox_send_later(px_node to, PaxosMailKind kind, const void *data, uint32 len);
+
 /*
- * The same, but if a handler is running for a call of that node, the message travels with the call's answer.
+ * As paxos_mailbox_send(), but if a handler is running for a call of that node, the message travels with the call's answer.
  * That is faster, and may overtake other messages or be overtaken.  A loss is then reported on that node.
  */
 extern bool paxos_mailbox_reply(px_node to, PaxosMailKind kind, const void *data, uint32 len);

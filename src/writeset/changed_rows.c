@@ -193,6 +193,14 @@ paxos_capture_key_differs(const PaxosCaptureTable *t, TupleTableSlot *before, Tu
 	return false;
 }
 
+/* Has the transaction created or emptied it?  The set is then judged by the whole table, and new rows need no keys. */
+static bool
+has_only_own_rows(int table)
+{
+	return px_number_is_open(paxos_captured->tables[table].table_id) ||
+		   paxos_capture_truncations(table) > 0;
+}
+
 /* A row before and after; 'after' is NULL but for an update. */
 static void
 capture_rows(int table, TupleTableSlot *before, TupleTableSlot *after, bool inserted)
@@ -200,7 +208,7 @@ capture_rows(int table, TupleTableSlot *before, TupleTableSlot *after, bool inse
 	PaxosCaptureTable *t = &paxos_captured->tables[table];
 	int max = paxos_keys_max(t->keys);
 	uint64 *keys = palloc(sizeof(uint64) * (2 * max + 1));
-	int n = paxos_keys_of_row(t->keys, before, keys);
+	int n = inserted && has_only_own_rows(table) ? 0 : paxos_keys_of_row(t->keys, before, keys);
 	int m = after != NULL ? paxos_keys_of_row(t->keys, after, keys + n) : 0;
 	uint64 gone = 0;
 

@@ -29,8 +29,8 @@ typedef struct LeaseKey
 } LeaseKey;
 
 /* Into a new array, because the old one can be the capture's. */
-static void
-add_key(PaxosWriteSet *set, uint64 key, PaxosHold hold)
+void
+paxos_lease_keys_add(PaxosWriteSet *set, uint64 key, PaxosHold hold)
 {
 	int n = set->n_keys[hold];
 	uint64 *keys = palloc(sizeof(uint64) * (n + 1));
@@ -59,7 +59,7 @@ paxos_lease_keys_fence(PaxosWriteSet *set, int64 lease)
 		cached_lease = lease;
 		table_close(rel, AccessShareLock);
 	}
-	add_key(set, key, PAXOS_HOLD_KEY_SHARE);
+	paxos_lease_keys_add(set, key, PAXOS_HOLD_KEY_SHARE);
 }
 
 List *
@@ -98,7 +98,7 @@ paxos_lease_keys_put(PaxosWriteSet *set, int64 table_id, const List *noted)
 	{
 		const LeaseKey *entry = lfirst(lc);
 
-		add_key(set, entry->key, entry->hold);
+		paxos_lease_keys_add(set, entry->key, entry->hold);
 	}
 	return true;
 }

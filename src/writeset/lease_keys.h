@@ -8,6 +8,9 @@
 #include "command/command.h"
 #include "nodes/pg_list.h"
 
+/* Adds a key to a set that has been assembled. */
+extern void paxos_lease_keys_add(PaxosWriteSet *set, uint64 key, PaxosHold hold);
+
 /*
  * Makes the set conflict with the end of a lease, unless that is 0.  The caller must check that the lease is alive after it
  * has chosen the base of the set.

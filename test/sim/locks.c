@@ -8,7 +8,7 @@
  * rows that it changes from its node, and commits through the real window (px_window.h).  Some escalate: they take an
  * implicit lock on the table, and list their rows.  Inquiries about those lists are answered late, and in any order.
  * In some runs most transactions use only modes that let nodes keep the table.  In some they have rows kept ahead, in any
- * order and whether they will lock them or not.  In some there are long spells with only keyed operations, which
+ * order and whether they will lock them or not, or the table.  In some there are long spells with only keyed operations, which
  * increment their rows at their slot.
  *
  * At no moment
@@ -113,6 +113,8 @@ typedef enum Situation
 	SEEN_EXPIRY,
 	SEEN_AHEAD_USED,
 	SEEN_AHEAD_RECALLED,
+	SEEN_SELF_GRANTED,
+	SEEN_TABLE_AHEAD_INQUIRED,
 	SEEN_KEYED_PRIVATE,
 	SEEN_KEYED_RECALLED,
 	N_SITUATIONS
@@ -134,6 +136,8 @@ static const char *const situations[N_SITUATIONS] = {"a request waits",
 													 "a kept lock expires",
 													 "a lock that is kept ahead is used",
 													 "a lock that is kept ahead is recalled",
+													 "a row is granted under a table kept ahead",
+													 "such a table causes an inquiry",
 													 "a keyed operation needs no message",
 													 "a table that is kept for those is recalled"};
 static uint64_t seen[N_SITUATIONS];
@@ -149,6 +153,7 @@ static struct
 	bool ending;
 	bool draining;
 	bool ahead;     /* transactions have locks kept ahead */
+	bool tables_ahead;
 	bool spells;    /* of keyed operations */
 	unsigned habit; /* which modes the other transactions use */
 	int rarity;     /* one in so many transactions may use any mode */
@@ -228,6 +233,8 @@ flush(px_node n)
 		else if (action.message.kind == PX_LOCK_MSG_RECALL)
 			seen[action.message.lock.scope == PX_LOCK_ROW ? SEEN_ROW_RECALLED
 														  : SEEN_TABLE_RECALLED]++;
+		seen[SEEN_TABLE_AHEAD_INQUIRED] +=
+			action.message.kind == PX_LOCK_MSG_INQUIRE && px_lock_is_kept(&action.message.lock);
 		if (action.message.kind == PX_LOCK_MSG_APPOINT ||
 			action.message.kind == PX_LOCK_MSG_EXCLUDE)
 			world.forgotten |= action.message.epoch.n_members < world.n_nodes;
@@ -363,9 +370,9 @@ release(px_node n, Client *c, uint64_t from_id, px_slot committed)
 }
 
 static void
-give_back_ahead(px_node n, const Client *c)
+give_back_ahead(px_node n, const Client *c, bool all)
 {
-	px_locks_give_back_ahead(world.nodes[n].locks, owner_of(n, c));
+	px_locks_give_back_ahead(world.nodes[n].locks, owner_of(n, c), all);
 	flush(n);
 }
 
@@ -379,13 +386,18 @@ keep_ahead(px_node n, const Client *c)
 	if (!world.ahead || c->flags != 0 || (c->n_held + c->n_awaited > 0 && !one_in(4)))
 		return;
 	if (one_in(4))
-		give_back_ahead(n, c);
+		give_back_ahead(n, c, !world.tables_ahead);
 	for (int i = 2 + below(ROWS); i > 0; i--)
 	{
 		px_locks_keep_ahead(world.nodes[n].locks, &lock);
 		flush(n);
 		lock.key = 1 + (uint64_t) below(ROWS);
 		lock.scope = PX_LOCK_ROW;
+		if (world.tables_ahead && one_in(2))
+		{
+			lock.key = TABLE_KEY;
+			lock.scope = PX_LOCK_IMPLICIT;
+		}
 	}
 }
 
@@ -407,7 +419,7 @@ finish(px_node n, Client *c, px_slot committed)
 	for (int row = 0; row < ROWS; row++)
 		note_commit(&c->listed[row], committed);
 	release(n, c, 0, committed);
-	give_back_ahead(n, c);
+	give_back_ahead(n, c, true);
 	memset(c, 0, sizeof(*c));
 }
 
@@ -482,6 +494,8 @@ request(px_node n, Client *c, uint64_t key, px_lock_scope scope, uint8_t modes)
 		else if ((added->flags & PX_LOCK_PRIVATE) != 0)
 			seen[px_lock_keep_find(table, added, PX_LOCK_GRANTED) != 0 ? SEEN_PRIVATE
 																	   : SEEN_AHEAD_USED]++;
+		else if (added->state == PX_LOCK_GRANTED && px_locks_manager(world.nodes[n].locks) != n)
+			seen[SEEN_SELF_GRANTED]++;
 	}
 }
 
@@ -646,7 +660,7 @@ await(px_node n, Client *c)
 		c->phase = c->n_held == 0 ? IDLE : REQUESTING;
 		c->next_row *= c->n_held > 0;
 		if (c->phase == IDLE)
-			give_back_ahead(n, c);
+			give_back_ahead(n, c, true);
 		return;
 	}
 	if (state == PX_LOCK_WAITING &&
@@ -883,7 +897,8 @@ run(uint64_t seed)
 	world.only = one_in(4) ? some_node() : 0;
 	world.habit = (unsigned) below(4);
 	world.rarity = one_in(2) ? 1 : 16;
-	world.ahead = seed % 3 == 0;
+	world.tables_ahead = seed % 6 == 1 || seed % 12 == 2;
+	world.ahead = seed % 3 == 0 || world.tables_ahead;
 	world.spells = seed % 4 == 1;
 	world.last = 1;
 	calm = 50 + below(one_in(2) ? 1000 : 5000);
