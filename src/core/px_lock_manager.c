@@ -43,6 +43,9 @@
 /* The manager must have room for the private locks of all nodes, so few of them are unreserved. */
 #define UNRESERVED_PRIVATE(capacity) ((capacity) / 32)
 
+/* A table is not kept ahead while other nodes keep more of its rows. */
+#define FEW_KEPT_ROWS 8
+
 /* All links are tried once in an election timeout, and a failure shows within another. */
 #define BAD_LINK_TIMEOUTS 3
 
@@ -427,6 +430,26 @@ recall_blockers(px_locks *l, const px_lock *request)
 	return any;
 }
 
+/* Each of them would be marked, and cost a recall of its own.  Returns whether they were many. */
+static bool
+recall_many_rows(px_locks *l, const px_lock *table_ahead)
+{
+	px_lock whole = *table_ahead;
+	int n = 0;
+
+	whole.scope = PX_LOCK_TABLE;
+	for (px_lock_ref r = 0;
+		 n <= FEW_KEPT_ROWS && (r = px_lock_keep_next_row(&l->table, &whole, r)) != 0;)
+		n += !px_lock_is_ahead(px_lock_at(&l->table, r));
+	for (px_lock_ref r = 0;
+		 n > FEW_KEPT_ROWS && (r = px_lock_keep_next_row(&l->table, &whole, r)) != 0;)
+	{
+		if (!px_lock_is_ahead(px_lock_at(&l->table, r)))
+			recall(l, px_lock_at(&l->table, r));
+	}
+	return n > FEW_KEPT_ROWS;
+}
+
 /*
  * A request to keep a lock never waits.  But idle kept locks must not stand in its way for long.  Kept rows
  * count as idle once no intent lock is left.
@@ -437,7 +460,8 @@ decide_kept(px_locks *l, px_lock_ref ref)
 	px_lock *request = px_lock_at(&l->table, ref);
 	bool rows_are_idle = px_lock_is_free(&l->table, ref);
 
-	if (px_lock_keep_is_free(&l->table, ref))
+	if (px_lock_keep_is_free(&l->table, ref) &&
+		(request->scope != PX_LOCK_IMPLICIT || !recall_many_rows(l, request)))
 		px_lock_grant(&l->table, request, 0);
 	else
 	{

@@ -66,7 +66,8 @@ typedef struct px_lock
 	uint8_t scope;
 	uint8_t flags;
 	uint8_t state;
-	uint16_t credit; /* of a table that is kept ahead: inquiries that it may still cause; not sent */
+	uint16_t
+		credit; /* of a table that is kept ahead: inquiries that it may still cause; not sent */
 } px_lock;
 
 static inline bool

@@ -138,9 +138,9 @@ typedef struct Taken
 	LOCKMODE least;      /* NoLock, ShareLock or ExclusiveLock */
 	LOCKMODE most;       /* ShareLock or ExclusiveLock */
 	bool of_transaction; /* perhaps */
-	bool outlasts_set;   /* perhaps: the session holds it, too, or a command about it is on its way */
+	bool outlasts_set; /* perhaps: the session holds it, too, or a command about it is on its way */
 	TransactionId deleted_by; /* the transaction whose write set releases it, or invalid */
-	PaxosPlace place;    /* its name is in TopMemoryContext */
+	PaxosPlace place;         /* its name is in TopMemoryContext */
 } Taken;
 
 static Taken *taken = NULL;

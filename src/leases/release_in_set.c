@@ -23,6 +23,7 @@
 #include "base/version.h"
 #include "leases/keyed_op.h"
 #include "leases/release_in_set.h"
+#include "tables/recorded.h"
 #include "tables/row_key.h"
 #include "tables/table.h"
 #include "writeset/lease_keys.h"
@@ -86,8 +87,12 @@ paxos_release_in_set(PaxosPartRows *rows, const PaxosPlace *const *places, int n
 
 	if (n == 0 || !can_release(rows))
 		return 0;
-	caller = MemoryContextSwitchTo(rows->cxt);
 	rel = paxos_open_internal("lock", RowExclusiveLock);
+
+	/* This node's change feed would lack the rows. */
+	if (paxos_is_recorded(RelationGetRelid(rel)))
+		n = 0;
+	caller = MemoryContextSwitchTo(rows->cxt);
 	keys = paxos_keys_of(rel, PAXOS_LOCK_TABLE_ID);
 	for (; done < n && delete_here(rel, places[done]); done++)
 		delete_in_set(rows, keys, places[done]);

@@ -36,7 +36,7 @@ typedef struct Mailbox
 {
 	uint32 used; /* the proposer reads it without the lock, to see that it is 0 */
 	bool overflowed;
-	bool announced; /* the proposer has been woken for them */
+	bool announced;          /* the proposer has been woken for them */
 	char queue[QUEUE_BYTES]; /* for each message its destination, then its encoding */
 } Mailbox;
 

@@ -152,7 +152,7 @@ static struct
 	bool forgotten; /* the lock manager may have lost a lock */
 	bool ending;
 	bool draining;
-	bool ahead;     /* transactions have locks kept ahead */
+	bool ahead; /* transactions have locks kept ahead */
 	bool tables_ahead;
 	bool spells;    /* of keyed operations */
 	unsigned habit; /* which modes the other transactions use */

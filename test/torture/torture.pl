@@ -1,7 +1,7 @@
 # A torture run: a cluster of real servers, clients on every node, and a nemesis.
 #
 #   torture.pl --bin DIR [--time S] [--seed N] [--nodes 3|5] [--kinds a,b] [--brisk]
-#              [--loopback] [--witness] [--relaxed | --replicated] [--plan] [--user NAME]
+#              [--loopback] [--witness] [--relaxed | --replicated | --jobs] [--plan] [--user NAME]
 #
 #   --bin       programs of scripts/lib/common.sh build_test_programs
 #   --kinds     only these kinds of faults
@@ -11,6 +11,8 @@
 #   --relaxed   with the settings that choose speed: local locks and reads, and interleaved sequences
 #   --replicated  a replicated database whose members leave and join (TortureReplicated.pm), with an application as its
 #               client (TortureApplication.pm).  The other clients need local tables and a node that stays a member
+#   --jobs      a replicated database with advisory locks, batches of row locks and a subscription (TortureJobs.pm).  It
+#               implies --loopback
 #   --plan      print the schedule, and end
 #   --user      whom servers run as, if we are root
 #
@@ -38,8 +40,10 @@ use Time::HiRes qw(usleep time);
 use TortureGround;
 
 my %o = (time => 60, seed => 1, nodes => 3, clients => 4, user => (getpwuid $>)[0]);
-GetOptions(\%o, 'time=i', 'seed=i', 'nodes=i', 'bin=s', 'kinds=s', 'loopback', 'witness', 'relaxed', 'replicated', 'brisk', 'plan', 'clients=i', 'user=s') or exit 2;
+GetOptions(\%o, 'time=i', 'seed=i', 'nodes=i', 'bin=s', 'kinds=s', 'loopback', 'witness', 'relaxed', 'replicated', 'jobs', 'brisk', 'plan', 'clients=i', 'user=s') or exit 2;
 if ($o{replicated} && ($o{witness} || $o{relaxed})) { print STDERR "--replicated excludes --witness and --relaxed\n"; exit 2; }
+if ($o{jobs} && grep { $o{$_} } qw(witness relaxed replicated)) { print STDERR "--jobs excludes --witness, --relaxed and --replicated\n"; exit 2; }
+$o{loopback} = 1 if $o{jobs};
 my $why_loopback = $o{loopback} ? 'as asked' : TortureGround::enter_namespaces();
 $o{loopback} = 1 if $why_loopback;
 require PaxosCluster;
@@ -47,6 +51,7 @@ require Nemesis;
 require TortureWork;
 require TortureReport;
 require TortureApplication;
+require TortureJobs;
 require TortureReplicated;
 
 my @openers;
@@ -55,8 +60,8 @@ if ($o{replicated})
 	no warnings 'once';
 	@openers = sort keys %TortureReplicated::KINDS;
 	%Nemesis::KINDS = (%Nemesis::KINDS, %TortureReplicated::KINDS);
-	delete $Nemesis::KINDS{stop_client};		# there are no clients with locks
 }
+delete $Nemesis::KINDS{stop_client} if $o{replicated} || $o{jobs};		# there are no clients of locks.c
 
 # A test's END of PaxosCluster removes directories; a torture run keeps or
 # removes as a whole (scripts/torture).
@@ -130,10 +135,10 @@ END
 	return if $o{plan};
 
 	# That takes half as long as a short run, and the other kinds of runs have the same ground.
-	wrong($_) for $o{replicated} ? () : $ground->prove($cluster);
+	wrong($_) for $o{replicated} || $o{jobs} ? () : $ground->prove($cluster);
 
 	# ---- the run -------------------------------------------------------------
-	$work = ($o{replicated} ? 'TortureApplication' : 'TortureWork')->new(cluster => $cluster, ground => $ground, dir => $dir, clients => $o{clients}, seed => $o{seed}, bin => $o{bin}, brisk => $o{brisk});
+	$work = ($o{jobs} ? 'TortureJobs' : $o{replicated} ? 'TortureApplication' : 'TortureWork')->new(cluster => $cluster, ground => $ground, dir => $dir, clients => $o{clients}, seed => $o{seed}, bin => $o{bin}, brisk => $o{brisk});
 	$work->prepare;
 	$nemesis->{clients} = $work;
 	$ground->settle;
@@ -169,7 +174,7 @@ END
 	note_(sprintf('service on every node after %.2f s', $recovered)) unless @wrong;
 	usleep(1_000_000);
 	$nemesis->supervise(PaxosCluster::now() - $run_began);
-	wrong('no node has read under a lease') if !$o{relaxed} && !$o{replicated} && !grep { $_->sql('SELECT lease_reads FROM paxos.stats') } $cluster->alive;
+	wrong('no node has read under a lease') if !$o{relaxed} && !$o{replicated} && !$o{jobs} && !grep { $_->sql('SELECT lease_reads FROM paxos.stats') } $cluster->alive;
 	wrong($_) for $work->stop;
 	wrong($_) for @{ $nemesis->{complaints} // [] };
 
@@ -188,6 +193,7 @@ sub prepare_node
 	$node->{witness} = $o{witness} && $node->{number} == $o{nodes};
 	$node->conf("include_if_exists = '" . Nemesis::journal_conf($node) . "'");
 	$node->conf("paxos.read_consistency = local\npaxos.row_locks = local\npaxos.sequences = interleaved") if $o{relaxed};
+	$node->conf('wal_retrieve_retry_interval = 200ms') if $o{jobs};
 	$node->conf('paxos.witness = on') if $node->{witness};
 	$node->{preferred} = $o{seed} % 2 == 0 && $node->{number} == 1;
 	$node->conf('paxos.leader_priority = 10') if $node->{preferred};

@@ -71,5 +71,9 @@ PaxosCluster::poll('the clients end', sub { @{ $c->load_records($load) } == 90 }
 is(join('', map { $_->[2] } @{ $c->finish_load($load) }), 'A' x 90, 'jobs of all nodes succeed');
 is($n1->sql('SELECT count(DISTINCT n) FROM turn'), 90, 'and each sees the rows of all before it');
 
+my $since = $n1->sql(q{SELECT paxos_record_changes('paxos.lock', '1 day')});
+$mine->query('SELECT run(11)');
+is($_->sql_after_barrier("SELECT string_agg(op, '') FROM paxos_changes('paxos.lock', $since)"), 'IDP', 'a change feed has the release') for $n2, $n3;
+
 $c->same_everywhere("SELECT count(*), ($HELD) FROM result", 'the nodes are equal');
 done_testing;

@@ -4,7 +4,8 @@
 # Fails without each of these:
 #	the table is kept ahead ("round trips"), and so are other partitions (ask_for_other_partitions)
 #	a batch of read_ahead.c does not give the tables back ("two kinds of children")
-#	an emptied table needs no locks on values (want_values) ("emptied")
+#	rows that another node keeps are recalled together (recall_many_rows) ("has kept")
+#	an emptied table needs no locks on values (want_values), and no keys (has_only_own_rows) ("emptied")
 use strict;
 use warnings;
 use PaxosCluster;
@@ -82,6 +83,28 @@ waits_at_most(20, @$_)
 	[ 'an INSERT into partitions', 'INSERT INTO split SELECT generate_series(201, 400)' ],
 	[ 'beside other writers of the table', 'SELECT FROM job WHERE id <= 200 FOR UPDATE', map { "UPDATE job SET n = 1 WHERE id = $_" } 201, 202 ]);
 waits_at_most(0, 'an emptied table', 'TRUNCATE archive;' . loop('INSERT INTO archive VALUES (i)'));
+
+# The manager's node makes as many requests, so that it stays.  How soon the rows come back is a matter of timing.
+for (1 .. 4)
+{
+	my (undef, $keeper, $manager) = sessions();
+	$keeper->query('BEGIN; UPDATE job SET n = 1 WHERE id BETWEEN 501 AND 1000; ROLLBACK');
+	$manager->query('BEGIN; UPDATE job SET n = 1 WHERE id <= 500; ROLLBACK');
+}
+waits_at_most(100, 'rows that another node has kept', 'SELECT FROM job WHERE id BETWEEN 501 AND 1000 FOR UPDATE');
+
+# A key takes 8 bytes that cannot be compressed.
+sub log_bytes
+{
+	my ($before) = @_;
+	my $node = $c->node(1);
+	my $since = $node->sql_after_barrier('SELECT applied FROM paxos.status');
+	$node->sql("BEGIN; $before; INSERT INTO archive SELECT generate_series(1, 1000); COMMIT");
+	return $node->sql("SELECT sum(bytes) FROM paxos.log WHERE slot > $since");
+}
+my $with_keys = log_bytes('SELECT');
+cmp_ok(log_bytes('TRUNCATE archive'), '<', $with_keys - 6000, 'the rows of an emptied table have no keys');
+cmp_ok(log_bytes('DROP TABLE archive; CREATE TABLE archive (id int PRIMARY KEY)'), '<', $with_keys - 6000, 'nor do those of a new one');
 
 # The rows that are locked are those that PostgreSQL would have locked.
 my $FREE = 'SELECT count(*), min(id) FROM (SELECT id FROM job WHERE id BETWEEN 1001 AND 1100 FOR UPDATE SKIP LOCKED) t';
