@@ -146,6 +146,7 @@ typedef struct Taken
 static Taken *taken = NULL;
 static int n_taken = 0;
 static int room = 0;
+static bool set_releases = false; /* the last write set that was assembled */
 
 static char *named = NULL; /* NULL: there has been none */
 static LOCKTAG named_tag;
@@ -240,24 +241,40 @@ send_due(int n, bool wait)
 	return sent;
 }
 
+static bool
+ends_with_set(const Taken *t)
+{
+	return t->of_transaction && !t->outlasts_set && t->least == t->most;
+}
+
 void
 paxos_advisory_put_releases(PaxosPartRows *rows)
 {
 	const PaxosPlace *places[PAXOS_RELEASES_IN_SET];
-	Taken *ending[PAXOS_RELEASES_IN_SET];
 	int n = 0;
 
-	for (Taken *t = taken; t < taken + n_taken; t++)
+	set_releases = false;
+	for (int i = 0; i < n_taken; i++)
 	{
-		if (!t->of_transaction || t->outlasts_set || t->least != t->most)
+		if (!ends_with_set(&taken[i]))
 			continue;
 		if (n == PAXOS_RELEASES_IN_SET)
 			return;
-		ending[n] = t;
-		places[n++] = &t->place;
+		places[n++] = &taken[i].place;
 	}
-	for (int i = paxos_release_in_set(rows, places, n) - 1; i >= 0; i--)
-		ending[i]->deleted_by = GetCurrentTransactionId();
+	set_releases = n > 0 && paxos_release_in_set(rows, places, n);
+}
+
+void
+paxos_advisory_turn_begins(void)
+{
+	for (int i = 0; set_releases && i < n_taken; i++)
+	{
+		if (!ends_with_set(&taken[i]))
+			continue;
+		paxos_release_in_turn(&taken[i].place);
+		taken[i].deleted_by = GetCurrentTransactionId();
+	}
 }
 
 void

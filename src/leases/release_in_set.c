@@ -5,9 +5,8 @@
  * The set deletes the places like any other rows.  So on every node the next holder gets the lock in the transaction that
  * stores this one's changes.  If the set is lost, the places stay.
  *
- * They are deleted after the set has been assembled, and are not captured.  By then the transaction has left PostgreSQL's SSI,
- * which would see a conflict with all that wait for the lock.  It is also known whether the set has parts or DDL.  Such a
- * set would count as a change of all locks, so it releases none.
+ * They are added when the set has been assembled, because one with parts or DDL would count as a change of all locks, and so
+ * releases none.  The origin deletes them only in its turn.  Until then the end of the lease must not find them locked.
  *
  * No state.
  */
@@ -44,18 +43,6 @@ can_release(const PaxosPartRows *rows)
 		   paxos_version_in_use() >= PAXOS_VERSION_1_5;
 }
 
-/* It does not wait for a transaction that has locked the row.  A command of its own has the learner deal with that. */
-static bool
-delete_here(Relation rel, const PaxosPlace *place)
-{
-	PaxosPlace found;
-	TM_FailureData failure;
-
-	return paxos_place_of_session(place->name, place->session, GetActiveSnapshot(), &found) &&
-		   heap_delete(rel, &found.tid, GetCurrentCommandId(true), InvalidSnapshot, false, &failure,
-					   false) == TM_Ok;
-}
-
 /* The table will be the next one of the set. */
 static void
 delete_in_set(PaxosPartRows *rows, const PaxosKeys *keys, const PaxosPlace *place)
@@ -76,32 +63,45 @@ delete_in_set(PaxosPartRows *rows, const PaxosKeys *keys, const PaxosPlace *plac
 	paxos_lease_keys_add(&rows->body, paxos_key_of_values(keys, values), PAXOS_HOLD_UPDATE);
 }
 
-int
+bool
 paxos_release_in_set(PaxosPartRows *rows, const PaxosPlace *const *places, int n)
 {
 	PaxosWriteSet *set = &rows->body;
-	MemoryContext caller;
-	PaxosKeys *keys;
 	Relation rel;
-	int done = 0;
+	bool recorded;
 
-	if (n == 0 || !can_release(rows))
-		return 0;
+	if (!can_release(rows))
+		return false;
 	rel = paxos_open_internal("lock", RowExclusiveLock);
 
 	/* This node's change feed would lack the rows. */
-	if (paxos_is_recorded(RelationGetRelid(rel)))
-		n = 0;
-	caller = MemoryContextSwitchTo(rows->cxt);
-	keys = paxos_keys_of(rel, PAXOS_LOCK_TABLE_ID);
-	for (; done < n && delete_here(rel, places[done]); done++)
-		delete_in_set(rows, keys, places[done]);
-	if (done > 0)
+	recorded = paxos_is_recorded(RelationGetRelid(rel));
+	if (!recorded)
 	{
+		MemoryContext caller = MemoryContextSwitchTo(rows->cxt);
+		PaxosKeys *keys = paxos_keys_of(rel, PAXOS_LOCK_TABLE_ID);
+
+		for (int i = 0; i < n; i++)
+			delete_in_set(rows, keys, places[i]);
 		set->tables = repalloc(set->tables, sizeof(PaxosSetTable) * (set->n_tables + 1));
 		set->tables[set->n_tables++] = (PaxosSetTable){PAXOS_LOCK_TABLE_ID, PAXOS_TABLE_CHANGED};
+		MemoryContextSwitchTo(caller);
 	}
 	table_close(rel, NoLock);
-	MemoryContextSwitchTo(caller);
-	return done;
+	return !recorded;
+}
+
+/* A turn must not wait.  After the error, the learner applies the set, and cancels the transaction that is in its way. */
+void
+paxos_release_in_turn(const PaxosPlace *place)
+{
+	Relation rel = paxos_open_internal("lock", RowExclusiveLock);
+	PaxosPlace found;
+	TM_FailureData failure;
+
+	if (paxos_place_of_session(place->name, place->session, SnapshotSelf, &found) &&
+		heap_delete(rel, &found.tid, GetCurrentCommandId(true), InvalidSnapshot, false, &failure,
+					false) != TM_Ok)
+		elog(ERROR, "another transaction has locked the row of %s in paxos.lock", place->name);
+	table_close(rel, NoLock);
 }

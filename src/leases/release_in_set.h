@@ -11,7 +11,8 @@
 /* Beside the commands that have taken more locks, one that releases them does not matter. */
 #define PAXOS_RELEASES_IN_SET 32
 
-/* Deletes the places in this transaction and in its assembled set.  Returns for how many of the first ones that was possible. */
-extern int paxos_release_in_set(PaxosPartRows *rows, const PaxosPlace *const *places, int n);
+/* Adds the deletion of the places to an assembled set, or returns false.  Each must then be deleted in the set's turn. */
+extern bool paxos_release_in_set(PaxosPartRows *rows, const PaxosPlace *const *places, int n);
+extern void paxos_release_in_turn(const PaxosPlace *place);
 
 #endif /* PAXOS_LEASES_RELEASE_IN_SET_H */
