@@ -151,11 +151,11 @@ for my $n (10, 100)
 
 # DDL
 add(DDL => $ROWS, [1],
+	[ 'TRUNCATE', 'TRUNCATE t' ],
 	both_ways('CREATE TABLE', 'CREATE TABLE t{i} (id int PRIMARY KEY, n int NOT NULL DEFAULT 0, v text)'),
 	[ 'CREATE TABLE with serial and foreign key', 'CREATE TABLE t{i} (id serial PRIMARY KEY, t int REFERENCES t)' ],
 	[ 'DROP TABLE', 'DROP TABLE d', before => 'CREATE TABLE d (id int PRIMARY KEY, v text)' ],
-	[ 'temporary table', "CREATE TEMPORARY TABLE d (id int PRIMARY KEY)\nDROP TABLE d" ],
-	[ 'TRUNCATE', 'TRUNCATE t' ]);
+	[ 'temporary table', "CREATE TEMPORARY TABLE d (id int PRIMARY KEY)\nDROP TABLE d" ]);
 add(DDL => "$ROWS\nCREATE TABLE c (id int PRIMARY KEY, t int)\nINSERT INTO c SELECT id, id FROM t", [ 1, 10_000 ],
 	both_ways('ADD COLUMN', 'ALTER TABLE a ADD COLUMN c int DEFAULT 0', before => "DROP TABLE IF EXISTS a\nCREATE TABLE a AS TABLE t\nALTER TABLE a ADD PRIMARY KEY (id)"),
 	[ 'ALTER COLUMN TYPE', "ALTER TABLE t ALTER n TYPE bigint\nALTER TABLE t ALTER n TYPE int" ],
@@ -367,12 +367,12 @@ my ($postgres, $cluster) = do {
 my $one_write_ms;
 for my $case (@wanted)
 {
-	print STDERR "$case->{name} $case->{n}\n" if -t STDERR;
 	$case->{ours} = measure($cluster, $case);
 	$case->{theirs} = measure($postgres, $case, $case->{ours}{steps})->{all};
 	$one_write_ms = $case->{theirs} if $case->{name} eq $ONE_WRITE;
 	$case->{ratio} = $case->{ours}{all} / max($case->{theirs}, $case->{kind} eq 'memory' ? $one_write_ms : 0);
 	$case->{over} = $case->{ratio} > $LIMIT{ $case->{kind} };
+	printf STDERR "%6.1f  %s %d\n", @$case{qw(ratio name n)};
 }
 
 print "| ratio | case | size | kind | PostgreSQL, ms | cluster, ms | of that, session | apply workers |\n",
