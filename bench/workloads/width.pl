@@ -12,7 +12,7 @@ my $PATTERN = $ARGV[0] // '';
 my %LIMIT = (routine => 6, DDL => 12, memory => 6);
 my $ONE_WRITE = 'UPDATE by key';
 
-my $conf = "shared_buffers = 256MB\nmax_locks_per_transaction = 512\nmax_prepared_transactions = 2\nautovacuum = off\ncheckpoint_timeout = 1h\n";
+my $conf = "shared_buffers = 256MB\nmax_prepared_transactions = 2\nautovacuum = off\ncheckpoint_timeout = 1h\n";
 STDOUT->autoflush(1);
 local $SIG{INT} = sub { exit 130 };
 
@@ -139,6 +139,15 @@ for my $n (50, 500)
 		[ 'CREATE and DROP TABLE, with tables', "$TABLE\nDROP TABLE t" ],
 		[ 'GRANT ON ALL TABLES', "GRANT SELECT ON ALL TABLES IN SCHEMA w TO PUBLIC\nREVOKE SELECT ON ALL TABLES IN SCHEMA w FROM PUBLIC" ]);
 }
+my $VIEWS = "$TABLE\nCREATE TABLE u (id int PRIMARY KEY)\n" . in_transaction(<<'SQL' =~ s/\n\z//r);
+CREATE VIEW v{k} AS SELECT id FROM u WHERE id = {k}
+CREATE FUNCTION f{k}() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'
+CREATE TRIGGER g{k} BEFORE UPDATE ON u FOR EACH ROW EXECUTE FUNCTION f{k}()
+SQL
+add(DDL => $VIEWS, [200],
+	both_ways('ADD and DROP COLUMN, with views', "ALTER TABLE t ADD c int\nALTER TABLE t DROP c"),
+	[ 'CREATE and DROP VIEW, with views', "CREATE VIEW v AS TABLE t\nDROP VIEW v" ],
+	[ 'REPLACE FUNCTION, with views', q{CREATE OR REPLACE FUNCTION f() RETURNS int LANGUAGE sql AS 'SELECT {i}'} ]);
 my $PARTITIONS = in_transaction("$TABLE PARTITION BY LIST (id)\nCREATE TABLE t{k} PARTITION OF t FOR VALUES IN ({k})") . "\n$FILL";
 for my $n (10, 100)
 {
@@ -295,8 +304,10 @@ sub charge
 	my ($system, $ms, $code) = @_;
 	$system->{settle}->();
 	my $before = nanoseconds($system);
+	tell_perf($system, 'enable');
 	$code->();
 	$system->{settle}->();
+	tell_perf($system, 'disable');
 	my $after = nanoseconds($system);
 	for my $pid (keys %$after)
 	{
@@ -319,13 +330,14 @@ sub set_up
 	return;
 }
 
-sub start_profile
+sub tell_perf
 {
-	my ($system) = @_;
-	my $pids = join ',', keys %{ nanoseconds($system) };
-	$pids = join ',', grep { -e "/proc/$_" } split /,/, $pids;
-	my $pid = open(my $perf, '-|', qw(perf record -q -F 500 --call-graph), 'dwarf,32768', '-o', $ENV{PROFILE}, '-p', $pids) or die "perf: $!\n";
-	return sub { kill 'INT', $pid; close $perf; };
+	my ($system, $word) = @_;
+	return if !$ENV{PERF_CONTROL} || !$system->{is_cluster};
+	open my $fifo, '>', $ENV{PERF_CONTROL} or die "$ENV{PERF_CONTROL}: $!\n";
+	print {$fifo} "$word\n";
+	close $fifo;
+	return;
 }
 
 # Milliseconds for one step, and the number of steps.  Without a number, they are repeated for $SECONDS.
@@ -341,7 +353,6 @@ sub measure
 	set_up($system, $case);
 	run_script($system, $case->{first}, $case->{n}, 0);
 	$_->() for $before, $step;    # fills the caches
-	my $stop_profile = $ENV{PROFILE} && $system->{is_cluster} && start_profile($system);
 	my $end = PaxosCluster::now() + $SECONDS;
 	my $done = sub { $wanted ? $steps >= $wanted : $steps > 0 && PaxosCluster::now() >= $end };
 	until ($done->())
@@ -349,12 +360,13 @@ sub measure
 		$before->();
 		charge($system, \%ms, sub { do { $step->(); $steps++ } until $case->{before} || $done->() });
 	}
-	$stop_profile->() if $stop_profile;
 	run_script($system, $case->{after}, $case->{n}, 0);
 	return { steps => $steps, map { $_ => $ms{$_} / $steps } keys %ms };
 }
 
-my @wanted = grep { "$_->{name} $_->{n}" =~ /$PATTERN/ } @CASES or die "no case matches $PATTERN\n";
+sub is_wanted { my ($case) = @_; return "$case->{name} $case->{n}" =~ $PATTERN; }
+
+my @wanted = grep { is_wanted($_) } @CASES or die "no case matches $PATTERN\n";
 unshift @wanted, $CASES[0] if $wanted[0] != $CASES[0] && grep { $_->{kind} eq 'memory' } @wanted;
 
 open my $last_words, '>', $LAST_WORDS or die "$LAST_WORDS: $!\n";
@@ -367,6 +379,7 @@ my ($postgres, $cluster) = do {
 my $one_write_ms;
 for my $case (@wanted)
 {
+	local $ENV{PERF_CONTROL} = is_wanted($case) ? $ENV{PERF_CONTROL} : q{};
 	$case->{ours} = measure($cluster, $case);
 	$case->{theirs} = measure($postgres, $case, $case->{ours}{steps})->{all};
 	$one_write_ms = $case->{theirs} if $case->{name} eq $ONE_WRITE;

@@ -12,12 +12,15 @@
  */
 #include "postgres.h"
 
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/table.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/pg_depend.h"
 #include "catalog/pg_extension.h"
+#include "utils/fmgroids.h"
 
-#include "base/catalog_scan.h"
 #include "ddl/catalog/object_use.h"
 #include "extensions/dependency.h"
 #include "session/yield.h"
@@ -39,11 +42,17 @@ stale_dependencies(void)
 	Oid extension = InvalidOid;
 	bool keeps_members = false;
 	List *stale = NIL;
-	ListCell *lc;
+	Relation depend = table_open(DependRelationId, AccessShareLock);
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple row;
 
-	foreach (lc, paxos_scan_dependencies_on(ExtensionRelationId, InvalidOid, NULL))
+	ScanKeyInit(&key, Anum_pg_depend_refclassid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(ExtensionRelationId));
+	scan = systable_beginscan(depend, DependReferenceIndexId, true, NULL, 1, &key);
+	while (HeapTupleIsValid(row = systable_getnext(scan)))
 	{
-		Form_pg_depend d = lfirst_form(lc);
+		Form_pg_depend d = (Form_pg_depend) GETSTRUCT(row);
 		bool was_added;
 
 		if (d->refobjid != extension)
@@ -55,8 +64,10 @@ stale_dependencies(void)
 		was_added = d->deptype == DEPENDENCY_EXTENSION && !keeps_members &&
 					!paxos_belongs_to_superuser(d->classid, d->objid);
 		if ((was_added || d->deptype == DEPENDENCY_AUTO_EXTENSION) && is_replicated(d))
-			stale = lappend(stale, d);
+			stale = lappend(stale, GETSTRUCT(heap_copytuple(row)));
 	}
+	systable_endscan(scan);
+	table_close(depend, AccessShareLock);
 	return stale;
 }
 

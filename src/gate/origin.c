@@ -294,10 +294,17 @@ changed_definition(const PaxosDdlOp *op)
 	return paxos_object_definition(&object);
 }
 
+/* A comment on a table, or a privilege on it, affects no user. */
+static List *
+users_around(const PaxosDdlOp *op)
+{
+	return op->kind != PAXOS_DDL_NOTE ? paxos_code_users() : NIL;
+}
+
 PaxosCodeBefore
 paxos_code_before_step(const PaxosDdlOp *op)
 {
-	PaxosCodeBefore before = {paxos_code_users()};
+	PaxosCodeBefore before = {users_around(op)};
 
 	before.exact = without_mentions(before.users, op);
 	if (before.users != NIL)
@@ -460,7 +467,7 @@ paxos_code_after_step(const PaxosDdlOp *op, const PaxosCodeBefore *before)
 	List *outdated = NIL;
 	ListCell *lc;
 
-	foreach (lc, paxos_code_users())
+	foreach (lc, users_around(op))
 	{
 		PaxosCodeUser *user = lfirst(lc);
 		const PaxosCodeUser *old = paxos_code_find(before->users, user);

@@ -15,19 +15,20 @@
  */
 #include "postgres.h"
 
+#include "access/htup_details.h"
 #include "access/table.h"
+#include "catalog/indexing.h"
 #include "utils/builtins.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
 
-#include "base/own_scan.h"
 #include "base/shmem.h"
 #include "notify/apply.h"
 #include "replicated/parts.h"
 #include "tables/table.h"
 
 static void
-leave(Relation rel, px_slot slot, int *number, const PaxosWriteSet *body)
+leave(Relation rel, CatalogIndexState indexes, px_slot slot, int *number, const PaxosWriteSet *body)
 {
 	for (int i = 0; i < body->n_notifications; i++)
 	{
@@ -40,7 +41,8 @@ leave(Relation rel, px_slot slot, int *number, const PaxosWriteSet *body)
 			CStringGetTextDatum(body->notifications[i].channel);
 		values[PAXOS_NOTIFICATION_PAYLOAD - 1] =
 			CStringGetTextDatum(body->notifications[i].payload);
-		paxos_own_insert(rel, values, nulls);
+		CatalogTupleInsertWithInfo(rel, heap_form_tuple(RelationGetDescr(rel), values, nulls),
+								   indexes);
 	}
 }
 
@@ -50,6 +52,7 @@ paxos_apply_notifications(const PaxosReplicated *r, px_node origin, const PaxosW
 	MemoryContext cxt;
 	MemoryContext old;
 	Relation rel;
+	CatalogIndexState indexes;
 	int number = 0;
 
 	if (set->n_notifications == 0 && set->first_notifying == 0)
@@ -57,6 +60,7 @@ paxos_apply_notifications(const PaxosReplicated *r, px_node origin, const PaxosW
 	if (!*(volatile bool *) &paxos_shared->notifier_seen)
 		return false;
 	rel = paxos_open_internal("notification", RowExclusiveLock);
+	indexes = CatalogOpenIndexes(rel);
 	cxt =
 		AllocSetContextCreate(CurrentMemoryContext, "paxos notifications", ALLOCSET_DEFAULT_SIZES);
 	old = MemoryContextSwitchTo(cxt);
@@ -65,12 +69,13 @@ paxos_apply_notifications(const PaxosReplicated *r, px_node origin, const PaxosW
 		PaxosWriteSet body;
 
 		(void) paxos_part_read(r, origin, set->parts_of, part, false, &body);
-		leave(rel, r->applied, &number, &body);
+		leave(rel, indexes, r->applied, &number, &body);
 		MemoryContextReset(cxt);
 	}
-	leave(rel, r->applied, &number, set);
+	leave(rel, indexes, r->applied, &number, set);
 	MemoryContextSwitchTo(old);
 	MemoryContextDelete(cxt);
+	CatalogCloseIndexes(indexes);
 	table_close(rel, NoLock);
 	return true;
 }

@@ -32,6 +32,7 @@
 #include "access/xact.h"
 #include "catalog/pg_type.h"
 #include "commands/async.h"
+#include "common/hashfn.h"
 #include "executor/spi.h"
 #include "miscadmin.h"
 #include "pgstat.h"
@@ -42,6 +43,7 @@
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/guc.h"
+#include "utils/hsearch.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
@@ -168,6 +170,37 @@ look_and_skip(void)
 	return more;
 }
 
+static uint64
+hash_text(const char *string, uint64 seed)
+{
+	return hash_bytes_extended((const unsigned char *) string, (int) strlen(string), seed);
+}
+
+/* Sets same_at.  A collision of hashes costs one more transaction. */
+static void
+find_repetitions(void)
+{
+	typedef struct Said
+	{
+		uint64 hash;
+		int64 slot;
+	} Said;
+	HASHCTL ctl = {.keysize = sizeof(uint64), .entrysize = sizeof(Said), .hcxt = left_cxt};
+	HTAB *said = hash_create("paxos notifications", Max(n_left, 1), &ctl,
+							 HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
+
+	for (int i = 0; i < n_left; i++)
+	{
+		uint64 hash = hash_text(left[i].payload, hash_text(left[i].channel, 0));
+		bool found;
+		Said *last = hash_search(said, &hash, HASH_ENTER, &found);
+
+		left[i].same_at = found && last->slot < left[i].slot ? last->slot : 0;
+		last->slot = left[i].slot;
+	}
+	hash_destroy(said);
+}
+
 /* The oldest, in their order. */
 static void
 read_left(void)
@@ -184,13 +217,9 @@ read_left(void)
 	if (plan == NULL)
 	{
 		Oid types[] = {INT8OID, INT4OID};
-
-		/* Another collation can take a minute to compare two payloads. */
 		SPIPlanPtr fresh = SPI_prepare_cursor(
-			"SELECT ctid, slot, coalesce(lag(slot) OVER (PARTITION BY channel COLLATE \"C\", payload COLLATE \"C\""
-			" ORDER BY slot, number), 0), channel, payload, number"
-			" FROM (SELECT ctid, * FROM paxos.notification WHERE (slot, number) > ($1, $2)"
-			" ORDER BY slot, number LIMIT " MOST_AS_TEXT ") AS oldest ORDER BY slot, number",
+			"SELECT ctid, slot, number, channel, payload FROM paxos.notification"
+			" WHERE (slot, number) > ($1, $2) ORDER BY slot, number LIMIT " MOST_AS_TEXT,
 			lengthof(types), types, CURSOR_OPT_GENERIC_PLAN);
 
 		if (fresh == NULL || SPI_keepplan(fresh) != 0)
@@ -205,16 +234,16 @@ read_left(void)
 
 		left[i].tid = *(ItemPointer) DatumGetPointer(column(i, 1));
 		left[i].slot = DatumGetInt64(column(i, 2));
-		left[i].same_at = DatumGetInt64(column(i, 3));
 		left[i].channel = TextDatumGetCString(column(i, 4));
 		left[i].payload = TextDatumGetCString(column(i, 5));
 		last_slot = left[i].slot;
-		last_number = DatumGetInt32(column(i, 6));
+		last_number = DatumGetInt32(column(i, 3));
 		MemoryContextSwitchTo(old);
 	}
 	n_left = (int) SPI_processed;
 	SPI_finish();
 	PopActiveSnapshot();
+	find_repetitions();
 }
 
 /* ------------------------------------------------------------------

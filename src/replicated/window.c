@@ -50,6 +50,7 @@
 #include "access/table.h"
 #include "catalog/indexing.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_type.h"
 #include "lib/stringinfo.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
@@ -114,6 +115,11 @@ insert_row(Relation rel, px_slot slot, const char *bytes, Size len)
 	bool nulls[WINDOW_COLUMNS] = {false};
 	bytea *keys = cstring_to_text_with_len(bytes, (int) len);
 
+	/*
+	 * Keys are hashes, and trying to compress them takes longer than applying their rows.  SET STORAGE in the update script
+	 * would lock the learner out, so only this process is told.
+	 */
+	TupleDescAttr(RelationGetDescr(rel), WINDOW_BYTES - 1)->attstorage = TYPSTORAGE_EXTERNAL;
 	values[WINDOW_SLOT - 1] = Int64GetDatum((int64) slot);
 	values[WINDOW_BYTES - 1] = PointerGetDatum(keys);
 	paxos_own_insert(rel, values, nulls);

@@ -306,7 +306,7 @@ only_adds_keys(const PaxosDdlOp *op)
 bool
 paxos_ddl_only_refers_to(const PaxosDdlOp *op, int position)
 {
-	return op->table_ids[position] != op->table_ids[0] &&
+	return op->kind != PAXOS_DDL_NOTE && op->table_ids[position] != op->table_ids[0] &&
 		   !list_member_oid(paxos_ancestors(paxos_table_relid(op->table_ids[position])),
 							paxos_table_relid(op->table_ids[0])) &&
 		   only_adds_keys(op);

@@ -49,6 +49,21 @@
 	" AS batch (relation, sequence_of)"
 #define UNLOCK_SQL "SELECT paxos.unlock_tables($1, $2, $3, $4, $5)"
 
+typedef enum Call
+{
+	CALL_LOCK,
+	CALL_LOCK_BATCH,
+	CALL_UNLOCK
+} Call;
+
+static const struct
+{
+	const char *name;
+	const char *sql;
+} calls[] = {[CALL_LOCK] = {"lock", LOCK_SQL},
+			 [CALL_LOCK_BATCH] = {"lock batch", LOCK_BATCH_SQL},
+			 [CALL_UNLOCK] = {"unlock", UNLOCK_SQL}};
+
 typedef struct Link
 {
 	PaxosConn *conn;
@@ -61,6 +76,7 @@ typedef struct Link
 	bool waiting;       /* the last statement is a request, whose answer is wanted */
 	bool reused;        /* the proxy has been idle, and may have exited */
 	bool left_out;      /* in this transaction */
+	bool prepared[lengthof(calls)];
 } Link;
 
 typedef struct Argument
@@ -83,6 +99,7 @@ disconnect(Link *link)
 	link->unanswered = 0;
 	link->first_request = 0;
 	link->reused = false;
+	memset(link->prepared, 0, sizeof(link->prepared));
 }
 
 static void
@@ -174,7 +191,7 @@ paxos_link_members(px_node *nodes)
  */
 
 static bool
-send_call(Link *link, const char *sql, const Argument *arguments, int n)
+send_call(Link *link, Call call, const Argument *arguments, int n)
 {
 	PGconn *pg = paxos_conn_libpq(link->conn);
 	char text[8][MAXINT8LEN + 1];
@@ -186,10 +203,13 @@ send_call(Link *link, const char *sql, const Argument *arguments, int n)
 		params[3 + i] = arguments[i].array != NULL ? arguments[i].array : text[i];
 	}
 	link->unanswered++;
+	if (!link->prepared[call] && !PQsendPrepare(pg, calls[call].name, calls[call].sql, 3 + n, NULL))
+		return false;
+	link->prepared[call] = true;
 
 	/* The messages are small: if the socket does not take one, the proxy has long stopped reading. */
-	return PQsendQueryParams(pg, sql, 3 + n, NULL, params, NULL, NULL, 0) && PQpipelineSync(pg) &&
-		   PQflush(pg) == 0;
+	return PQsendQueryPrepared(pg, calls[call].name, 3 + n, params, NULL, NULL, 0) &&
+		   PQpipelineSync(pg) && PQflush(pg) == 0;
 }
 
 /* Reads what has arrived.  Returns false if the proxy has failed, and so has lost its locks. */
@@ -213,7 +233,8 @@ receive(Link *link)
 		else if (status == PGRES_TUPLES_OK && PQntuples(result) == 1)
 			link->answer = (PaxosLockAnswer) strtol(PQgetvalue(result, 0, 0), NULL, 10);
 		PQclear(result);
-		if (status != PGRES_PIPELINE_SYNC && status != PGRES_TUPLES_OK)
+		if (status != PGRES_PIPELINE_SYNC && status != PGRES_TUPLES_OK &&
+			status != PGRES_COMMAND_OK)
 			return false;
 	}
 	return true;
@@ -276,7 +297,7 @@ send_request(Link *link)
 		link->first_request = r->number;
 	link->waiting = true;
 	link->requested_us = paxos_now_us();
-	return send_call(link, r->relations != NULL ? LOCK_BATCH_SQL : LOCK_SQL, arguments,
+	return send_call(link, r->relations != NULL ? CALL_LOCK_BATCH : CALL_LOCK, arguments,
 					 lengthof(arguments));
 }
 
@@ -463,7 +484,7 @@ paxos_link_release(uint64 first, bool catch_up)
 		if (waiting)
 			paxos_bypass_withdraw(link->member.node, PQbackendPID(paxos_conn_libpq(link->conn)),
 								  link->request.number);
-		if (!send_call(link, UNLOCK_SQL, arguments, lengthof(arguments)))
+		if (!send_call(link, CALL_UNLOCK, arguments, lengthof(arguments)))
 			disconnect(link);
 	}
 	await_release();

@@ -192,7 +192,6 @@ paxos_ddl_forget_table(int64 table_id, Oid relid)
 	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
 		CatalogTupleDelete(tables, &tuple->t_self);
 	systable_endscan(scan);
-	CacheInvalidateRelcache(tables);
 	table_close(tables, RowExclusiveLock);
 	CacheInvalidateRelcacheByRelid(relid);
 }

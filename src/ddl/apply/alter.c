@@ -1009,7 +1009,8 @@ relinked_table(const Node *stmt, Oid table)
 static void
 apply_statement(const PaxosDdlOp *op, Node *stmt, Oid table, Oid made)
 {
-	List *sequences = paxos_sequence_parts(table);
+	bool may_add_sequence = op->kind != PAXOS_DDL_NOTE;
+	List *sequences = may_add_sequence ? paxos_sequence_parts(table) : NIL;
 	ObjectAddress object = {RelationRelationId, table, 0};
 	List *faulty = paxos_changes_columns(stmt) ? paxos_loadable_faulty(&object) : NIL;
 	Oid relinked;
@@ -1020,7 +1021,7 @@ apply_statement(const PaxosDdlOp *op, Node *stmt, Oid table, Oid made)
 		bind(op, stmt, table, made);
 		run_one(op, stmt, table);
 	}
-	foreach (lc, paxos_sequence_parts(table))
+	foreach (lc, may_add_sequence ? paxos_sequence_parts(table) : NIL)
 	{
 		if (list_member_oid(sequences, lfirst_oid(lc)))
 			continue;
@@ -1028,7 +1029,8 @@ apply_statement(const PaxosDdlOp *op, Node *stmt, Oid table, Oid made)
 		(void) paxos_privileges_apply(op, PAXOS_OPTION_SEQUENCE_PRIVILEGES,
 									  &(ObjectAddress){RelationRelationId, lfirst_oid(lc), 0});
 	}
-	CacheInvalidateRelcacheByRelid(table);
+	if (!IsA(stmt, CommentStmt))
+		CacheInvalidateRelcacheByRelid(table);
 	CommandCounterIncrement();
 	if (paxos_changes_columns(stmt))
 		paxos_loadable_check_columns(op, &object, faulty);

@@ -61,6 +61,7 @@
 #include "ddl/apply/create_table.h"
 #include "ddl/apply/definition.h"
 #include "ddl/apply/drop_events.h"
+#include "ddl/apply/dropped.h"
 #include "ddl/apply/foreign_key.h"
 #include "ddl/apply/names.h"
 #include "ddl/apply/not_null.h"
@@ -562,7 +563,7 @@ apply_drop_tree(const PaxosDdlOp *op, int64 altered)
 		if (get_rel_relkind(lfirst_oid(lc)) != '\0') /* or it has gone with its parent */
 			paxos_ddl_drop_relation(lfirst_oid(lc));
 	}
-	paxos_objects_purge();
+	paxos_dropped_purge();
 	note_partners_altered(partners, altered);
 }
 
@@ -605,7 +606,7 @@ apply_drop_table(const PaxosDdlOp *op, int64 altered)
 		if (get_rel_relkind(relids[i]) != '\0') /* or it has gone with another */
 			paxos_ddl_drop_relation(relids[i]);
 	}
-	paxos_objects_purge();
+	paxos_dropped_purge();
 	note_partners_altered(partners, altered);
 }
 
@@ -763,7 +764,7 @@ apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxo
 		case PAXOS_DDL_DROP_INDEX:
 			check_altered(op, AccessExclusiveLock);
 			apply_drop_index(op);
-			paxos_objects_purge(); /* CASCADE */
+			paxos_dropped_purge(); /* CASCADE */
 			note_all_altered(op, PaxosTableId(at_slot, index));
 			break;
 		case PAXOS_DDL_ALTER:
@@ -773,7 +774,7 @@ apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxo
 			sequences = paxos_owned_by_remember(op);
 			partners = paxos_code_rebuild(op) ? NIL : paxos_alter_apply(op);
 			paxos_statistics_find_again(statistics);
-			paxos_objects_purge(); /* DROP COLUMN ... CASCADE */
+			paxos_dropped_purge(); /* DROP COLUMN ... CASCADE */
 			paxos_owned_by_note_changes(sequences, PaxosTableId(at_slot, index));
 			note_all_altered(op, PaxosTableId(at_slot, index));
 			note_partners_altered(partners, PaxosTableId(at_slot, index));
@@ -843,7 +844,8 @@ apply_definition(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxo
 	}
 	note_partners_altered(sources, PaxosTableId(at_slot, index));
 	paxos_not_null_after(op, PaxosTableId(at_slot, index));
-	if (op->kind != PAXOS_DDL_RAISE)
+	paxos_dropped_purge();
+	if (op->kind != PAXOS_DDL_RAISE && op->kind != PAXOS_DDL_NOTE)
 		paxos_extension_dependencies_remove();
 	paxos_code_after_command(op, code_users);
 	paxos_drop_events_after(events);
@@ -905,6 +907,7 @@ paxos_ddl_note_drop(Oid class_id, Oid object_id, int flags)
 							   get_extension_name(object_id)),
 						errdetail("A member of the extension depends on a dropped object."),
 						errhint("Use ALTER EXTENSION ... DROP for that member.")));
+	paxos_dropped_note(class_id, object_id);
 	if (class_id == RelationRelationId)
 		note_drop_of_relation(object_id);
 	if ((flags & PERFORM_DELETION_SKIP_EXTENSIONS) != 0)
@@ -943,6 +946,7 @@ paxos_ddl_apply(const PaxosDdlOp *op, px_slot at_slot, uint32 index, const Paxos
 		paxos_binding_expect(NULL);
 		if (paxos_binding_in_step)
 			paxos_binding_step(false);
+		paxos_dropped_reset();
 		current = NULL;
 		drops_unlisted_table = false;
 	}

@@ -65,6 +65,7 @@
 #include "command/ddl_option.h"
 #include "convert/access_method.h"
 #include "ddl/apply/adoption.h"
+#include "ddl/apply/dropped.h"
 #include "ddl/apply/names.h"
 #include "ddl/apply/not_null.h"
 #include "ddl/apply/object.h"
@@ -1081,7 +1082,7 @@ change(const PaxosDdlOp *op, List *statements, int64 number, bool checking)
 	if (op->kind == PAXOS_DDL_ALTER_OBJECT)
 		paxos_domain_forget_simplified();
 	if (!checking && paxos_object_is_foreign_table(&object))
-		paxos_objects_purge(); /* the statistics objects of a dropped column */
+		paxos_dropped_purge(); /* the statistics objects of a dropped column */
 	if (!checking)
 		check_loadable(op, paxos_loadable_change(op, &object));
 	/* Whether a table takes keyed operations depends on the constraints of its domains. */
@@ -1170,7 +1171,7 @@ drop(const PaxosDdlOp *op, bool checking)
 	for (int i = 0; !checking && i < op->n_objects; i++)
 		paxos_object_forget(op->object_ids[i]);
 	if (!checking)
-		paxos_objects_purge(); /* a rule, say, that has come meanwhile and needs no CASCADE */
+		paxos_dropped_purge(); /* a rule, say, that has come meanwhile and needs no CASCADE */
 	foreach (lc, changes)
 		check_loadable(op, lfirst(lc));
 }
@@ -1223,14 +1224,13 @@ paxos_statistics_remember(void)
 	List *remembered = NIL;
 	ListCell *lc;
 
-	foreach (lc, paxos_object_ids())
+	foreach (lc, paxos_objects_of_class(StatisticExtRelationId))
 	{
-		Statistics s = {*(int64 *) lfirst(lc)};
+		Statistics s = {paxos_object_id(StatisticExtRelationId, lfirst_oid(lc))};
 		ObjectAddress object;
 		HeapTuple tuple;
 
-		if (!paxos_object_of_id(s.id, &object, &s.altered) ||
-			object.classId != StatisticExtRelationId)
+		if (!paxos_object_of_id(s.id, &object, &s.altered))
 			continue;
 		tuple = SearchSysCache1(STATEXTOID, ObjectIdGetDatum(object.objectId));
 		if (!HeapTupleIsValid(tuple))
@@ -1353,6 +1353,10 @@ paxos_sql_try_statement(PG_FUNCTION_ARGS)
 		(command.u.ddl.kind > PAXOS_DDL_DROP_OBJECT && command.u.ddl.kind != PAXOS_DDL_EXTENSION))
 		ereport(ERROR, (errcode(ERRCODE_PROTOCOL_VIOLATION),
 						errmsg("the command is not DDL on replicated objects")));
+
+	/* The trial assigns a transaction ID and writes WAL, but leaves nothing to make durable. */
+	(void) set_config_option("synchronous_commit", "off", PGC_SUSET, PGC_S_SESSION,
+							 GUC_ACTION_LOCAL, true, ERROR, false);
 	lack = paxos_object_try(&command.u.ddl);
 	if (lack == NULL)
 		PG_RETURN_NULL();

@@ -281,10 +281,18 @@ check_limits(Node *stmt, const char *sql, const PaxosImpostors *impostors)
 	return tables;
 }
 
+/* It creates no name, and has no expression.  So no overload or cast can affect it. */
+static bool
+only_annotates(const Node *stmt)
+{
+	return IsA(stmt, GrantStmt) || IsA(stmt, CommentStmt) || IsA(stmt, AlterOwnerStmt);
+}
+
 void
 paxos_ddl_run_statement(Node *stmt, const char *sql)
 {
 	PlannedStmt *p = makeNode(PlannedStmt);
+	bool annotates = only_annotates(stmt);
 	bool pushed = false;
 	List *tables;
 	List *hidden;
@@ -305,8 +313,9 @@ paxos_ddl_run_statement(Node *stmt, const char *sql)
 
 	/* in memory of its own, as paxos_utility_next() has it */
 	MemoryContextSwitchTo(own);
-	paxos_array_types_leave_functions();
-	impostors = paxos_impostors_of(stmt, sql);
+	if (!annotates)
+		paxos_array_types_leave_functions();
+	impostors = paxos_impostors_of(annotates ? NULL : stmt, sql);
 	tables = paxos_ddl_can_be_refused() ? check_limits(stmt, sql, &impostors) : NIL;
 	paxos_placeholders_for(stmt);
 	hidden = paxos_origin_only_hide(stmt);
@@ -338,7 +347,8 @@ paxos_ddl_run_statement(Node *stmt, const char *sql)
 	}
 	CommandCounterIncrement();
 	paxos_origin_only_show(hidden);
-	paxos_array_types_leave_functions();
+	if (!annotates)
+		paxos_array_types_leave_functions();
 	paxos_binding_check_noted();
 	paxos_limits_after_ddl(tables);
 	MemoryContextSwitchTo(caller);
@@ -389,7 +399,6 @@ paxos_ddl_record_table(int64 table_id, Oid relid, int64 altered)
 	values[1] = ObjectIdGetDatum(relid);
 	values[2] = Int64GetDatum(altered);
 	paxos_number_insert(tables, table_id, heap_form_tuple(RelationGetDescr(tables), values, nulls));
-	CacheInvalidateRelcache(tables);
 	table_close(tables, RowExclusiveLock);
 	CacheInvalidateRelcacheByRelid(relid);
 }

@@ -55,9 +55,14 @@ paxos_user_trigger(Oid table, const char *name)
 bool
 paxos_has_cloned_triggers(Oid table)
 {
-	Relation rel = table_open(table, AccessShareLock);
-	bool has = rel->rd_rel->relkind == RELKIND_PARTITIONED_TABLE && rel->trigdesc != NULL;
+	Relation rel;
+	bool has;
 
+	/* Opening a table that has just been changed builds its cache entry again. */
+	if (get_rel_relkind(table) != RELKIND_PARTITIONED_TABLE)
+		return false;
+	rel = table_open(table, AccessShareLock);
+	has = rel->trigdesc != NULL;
 	table_close(rel, AccessShareLock);
 	return has;
 }

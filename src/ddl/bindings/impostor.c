@@ -321,7 +321,7 @@ paxos_impostors_of(const Node *stmt, const char *sql)
 
 	if (command != NULL)
 		paxos_needed_extensions_check(command, false);
-	if (command == NULL || is_function_without_expressions(stmt))
+	if (command == NULL || stmt == NULL || is_function_without_expressions(stmt))
 		return found;
 
 	/* A foreign key has no expressions, although REFERENCES t(a) looks like a call. */

@@ -30,7 +30,7 @@ typedef struct PaxosImpostors
 	char *cast;          /* its description */
 } PaxosImpostors;
 
-/* Before the learner executes a statement of a command. */
+/* Before the learner executes a statement of a command.  NULL stands for one that has no expressions. */
 extern PaxosImpostors paxos_impostors_of(const Node *stmt, const char *sql);
 
 /* In PG_CATCH(): if one of them can have caused the error, replaces it with an objection, or keeps it from being a result. */

@@ -494,6 +494,16 @@ refuse_clause(const ObjectAddress *function, const char *why, const char *hint)
 			 errhint("%s", hint)));
 }
 
+static List *
+set_clauses_of(Oid function)
+{
+	HeapTuple row = SearchSysCacheCopy1(PROCOID, ObjectIdGetDatum(function));
+
+	if (row == NULL || heap_attisnull(row, Anum_pg_proc_proconfig, NULL))
+		return NIL;
+	return paxos_ddl_texts_of("SELECT unnest(proconfig) FROM pg_proc WHERE oid = $1", function);
+}
+
 /*
  * PostgreSQL accepts these only in a transaction that has the same level, in a database of the same name, or outside of
  * security-restricted operations.
@@ -507,8 +517,7 @@ check_set_clauses(const ObjectAddress *function)
 	static const char authorization[] = "session_authorization=";
 	ListCell *lc;
 
-	foreach (lc, paxos_ddl_texts_of("SELECT unnest(proconfig) FROM pg_proc WHERE oid = $1",
-									function->objectId))
+	foreach (lc, set_clauses_of(function->objectId))
 	{
 		char *clause = lfirst(lc);
 		List *names;

@@ -21,12 +21,13 @@ typedef struct IdleConnection
 	PaxosConn *conn; /* NULL: unused */
 	px_node node;
 	px_usec since;
+	px_slot applied;
 } IdleConnection;
 
 static IdleConnection idle[PX_MAX_MEMBERS];
 
 PaxosConn *
-paxos_check_connection_take(px_node node)
+paxos_check_connection_take(px_node node, px_slot *applied)
 {
 	px_usec now = paxos_now_us();
 	PaxosConn *conn = NULL;
@@ -38,7 +39,10 @@ paxos_check_connection_take(px_node node)
 		if (now >= idle[i].since + (px_usec) IDLE_TIMEOUT_MS * 1000)
 			paxos_conn_close(idle[i].conn);
 		else if (idle[i].node == node)
+		{
 			conn = idle[i].conn;
+			*applied = idle[i].applied;
+		}
 		else
 			continue;
 		idle[i].conn = NULL;
@@ -49,7 +53,7 @@ paxos_check_connection_take(px_node node)
 }
 
 void
-paxos_check_connection_keep(px_node node, PaxosConn *conn)
+paxos_check_connection_keep(px_node node, PaxosConn *conn, px_slot applied)
 {
 	int i = 0;
 
@@ -62,7 +66,7 @@ paxos_check_connection_keep(px_node node, PaxosConn *conn)
 		return;
 	}
 	paxos_conn_set_session(conn, true);
-	idle[i] = (IdleConnection){conn, node, paxos_now_us()};
+	idle[i] = (IdleConnection){conn, node, paxos_now_us(), applied};
 }
 
 static bool serves_check = false;

@@ -16,12 +16,12 @@
 
 /*
  * The connection to this member that a recent statement has kept, or NULL.  It belongs to the transaction
- * again.  The member may have closed it.
+ * again.  The member may have closed it.  '*applied' is set to the slot that was kept with it.
  */
-extern PaxosConn *paxos_check_connection_take(px_node node);
+extern PaxosConn *paxos_check_connection_take(px_node node, px_slot *applied);
 
-/* Keeps a connection whose statements have all been answered. */
-extern void paxos_check_connection_keep(px_node node, PaxosConn *conn);
+/* Keeps a connection whose statements have all been answered.  The member is known to have applied that slot, or it is 0. */
+extern void paxos_check_connection_keep(px_node node, PaxosConn *conn, px_slot applied);
 
 /* On the member that is asked: if this is such a connection, it ends when it has been idle for a while. */
 extern void paxos_check_connection_serve(void);

@@ -410,8 +410,9 @@ typedef struct Asked
 {
 	const PaxosMember *member;
 	Step step;
-	bool reused; /* its connection has been idle, and may have been closed */
-	bool behind; /* its answer does not count */
+	bool reused;     /* its connection has been idle, and may have been closed */
+	bool behind;     /* its answer does not count */
+	px_slot applied; /* what it must have applied to answer */
 	char *lack;
 } Asked;
 
@@ -447,23 +448,29 @@ send_statement(PaxosConn *conn, const char *sql, int n_params, const char *const
 
 /*
  * Two statements, in one round trip.  The first waits until the member has caught up.  The question needs a
- * snapshot that is taken after that, and is not evaluated by a member that is still behind.
+ * snapshot that is taken after that, and is not evaluated by a member that is still behind.  A member that has confirmed
+ * the slot before gets only the question.
  */
 static bool
-send_question(PaxosConn *conn, const Question *q)
+send_question(Asked *asked, PaxosConn *conn, const Question *q, px_slot confirmed)
 {
 	px_usec now = paxos_now_us();
 	int left_ms = now >= q->deadline ? 0 : (int) ((q->deadline - now) / 1000);
-	char *caught_up =
-		psprintf("paxos.caught_up($1::pg_catalog.uuid, $2::int, $3::int, " UINT64_FORMAT,
-				 paxos_applied_here());
+	char *caught_up;
 
-	return PQenterPipelineMode(paxos_conn_libpq(conn)) &&
-		   send_statement(
-			   conn,
-			   psprintf("SELECT %s, %d)", caught_up, Min(left_ms, paxos_connect_timeout_ms) / 2), 3,
-			   q->params) &&
-		   send_statement(conn,
+	asked->applied = paxos_applied_here();
+	asked->behind = false;
+	asked->step = confirmed != 0 && confirmed >= asked->applied ? ANSWERING : CATCHING_UP;
+	caught_up = psprintf("paxos.caught_up($1::pg_catalog.uuid, $2::int, $3::int, " UINT64_FORMAT,
+						 asked->applied);
+	if (!PQenterPipelineMode(paxos_conn_libpq(conn)))
+		return false;
+	if (asked->step == CATCHING_UP &&
+		!send_statement(
+			conn, psprintf("SELECT %s, %d)", caught_up, Min(left_ms, paxos_connect_timeout_ms) / 2),
+			3, q->params))
+		return false;
+	return send_statement(conn,
 						  psprintf("SELECT CASE WHEN %s, 0) THEN (%s) END", caught_up, q->sql),
 						  q->n_params, q->params);
 }
@@ -487,11 +494,11 @@ connect_to(Asked *asked)
 static PaxosConn *
 begin_asking(Asked *asked, const Question *q)
 {
-	PaxosConn *conn = paxos_check_connection_take(asked->member->node);
+	px_slot confirmed = 0;
+	PaxosConn *conn = paxos_check_connection_take(asked->member->node, &confirmed);
 
-	asked->step = CATCHING_UP;
 	asked->reused = true;
-	if (conn != NULL && send_question(conn, q))
+	if (conn != NULL && send_question(asked, conn, q, confirmed))
 		return conn;
 	paxos_conn_close(conn);
 	return connect_to(asked);
@@ -510,7 +517,7 @@ go_on(Asked *asked, PaxosConn *conn, const Question *q)
 			if (!paxos_conn_connected(conn, &error))
 				ereport(DEBUG1, (errmsg_internal("member \"%s\" was not asked: %s", m->name,
 												 paxos_confidential_message(error))));
-			else if (send_question(conn, q))
+			else if (send_question(asked, conn, q, 0))
 				return conn;
 			break;
 		case CATCHING_UP:
@@ -524,7 +531,7 @@ go_on(Asked *asked, PaxosConn *conn, const Question *q)
 			asked->lack = asked->behind ? NULL : value;
 			if (paxos_conn_libpq(conn) == NULL)
 				break;
-			paxos_check_connection_keep(m->node, conn);
+			paxos_check_connection_keep(m->node, conn, asked->behind ? 0 : asked->applied);
 			return NULL;
 	}
 	paxos_conn_close(conn);

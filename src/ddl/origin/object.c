@@ -80,6 +80,7 @@
 #include "ddl/origin/restore.h"
 #include "ddl/origin/retry.h"
 #include "ddl/origin/statement.h"
+#include "ddl/origin/transaction.h"
 #include "ddl/trial/effect.h"
 #include "gate/domain_constant.h"
 #include "gate/origin.h"
@@ -111,10 +112,14 @@ is_owned(const ObjectAddress *object)
 	return has_privs_of_role(GetUserId(), paxos_object_owner(object));
 }
 
+/*
+ * 'is_new': the first trial has found the name free, and has created the object.  A step of a transaction then needs no second
+ * trial here, because it is executed before it is sent.
+ */
 static void
-try_everywhere(PaxosDdlOp *op)
+try_everywhere(PaxosDdlOp *op, bool is_new)
 {
-	char *lack = paxos_object_try(op);
+	char *lack = is_new && paxos_ddl_in_transaction ? NULL : paxos_object_try(op);
 
 	if (lack != NULL)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -127,13 +132,19 @@ try_everywhere(PaxosDdlOp *op)
 	paxos_ddl_ask_to_try(op);
 }
 
-bool
-paxos_object_send(PaxosUtility *u, PaxosDdlOp *op)
+static bool
+send_object(PaxosUtility *u, PaxosDdlOp *op, bool is_new)
 {
-	try_everywhere(op);
+	try_everywhere(op, is_new);
 	if (u->qc)
 		SetQueryCompletion(u->qc, CreateCommandTag(u->pstmt->utilityStmt), 0);
 	return paxos_ddl_submit(op);
+}
+
+bool
+paxos_object_send(PaxosUtility *u, PaxosDdlOp *op)
+{
+	return send_object(u, op, false);
 }
 
 /* ------------------------------------------------------------------
@@ -267,7 +278,7 @@ paxos_object_adopt_function(Oid function, bool must_exist)
 		op.flags &= ~PAXOS_DDL_AS_OWNER;
 	if (must_exist && paxos_version_reached(PAXOS_VERSION_1_5))
 		paxos_ddl_add_option(&op, PAXOS_OPTION_MUST_EXIST, "");
-	try_everywhere(&op);
+	try_everywhere(&op, false);
 
 	/* A member that could not object to another definition must not be stuck on it. */
 	if (is_owned(&object) && !must_exist)
@@ -341,6 +352,7 @@ paxos_object_create(PaxosUtility *u, ObjectType type, Node *name, Oid relation, 
 	ObjectAddress object;
 	Oid nsp;
 	Oid family;
+	volatile bool is_new = false;
 	volatile bool redirected = false;
 	List *volatile statistics = NIL;
 	char *volatile comments = NULL;
@@ -384,6 +396,7 @@ paxos_object_create(PaxosUtility *u, ObjectType type, Node *name, Oid relation, 
 				comments = column_comments(object.objectId);
 				AtEOXact_GUC(true, nest_level);
 			}
+			is_new = paxos_effect_created(effect, object.classId, object.objectId, 0);
 			write_new(&op, &object, nsp);
 			paxos_privileges_send(&op, &object);
 		}
@@ -391,9 +404,11 @@ paxos_object_create(PaxosUtility *u, ObjectType type, Node *name, Oid relation, 
 			write_loose_members(&op, family, members);
 	}
 	PAXOS_END_TRIAL();
+	if (is_new && replace)
+		is_new = !paxos_object_find(type, name, &object);
 	if (statistics != NIL || comments != NULL)
 		paxos_ddl_continue_as_transaction();
-	if (redirected || (op.sql != NULL && !paxos_object_send(u, &op)))
+	if (redirected || (op.sql != NULL && !send_object(u, &op, is_new)))
 		return false;
 	if (statistics != NIL)
 		paxos_copied_statistics_create(statistics);
