@@ -10,7 +10,7 @@
  * set and table.  A hash table of up to maintenance_work_mem holds the wanted rows.  Those that do not fit are matched
  * with the rows of the sequential scan by sorting (apply/match_rows.c).
  *
- * Rows are compared by the SHA-256 of their text.  The 64-bit key of a row merely spares a scan most of that work: a user
+ * Rows are compared by their text, or its SHA-256.  The 64-bit key of a row merely spares a scan most of that work: a user
  * could construct two rows with one key, and nodes would then change different rows.  Rows with one text can still differ in
  * an xml or tsquery value (values/exact_text.c).  In such a table all of them are found, and the one that is meant is preferred.
  *
@@ -169,15 +169,52 @@ key_as_row(PaxosApplyTable *t, const PaxosSetRow *row)
 	return ExecStoreVirtualTuple(slot);
 }
 
+/*
+ * Beginning a hash takes longer than deleting a row, so a text that is shorter than a digest stands for itself.  The last
+ * byte is its length, and tells it from a hash.
+ */
+#define LENGTH_BYTE (PG_SHA256_DIGEST_LENGTH - 1)
+
+typedef struct Digester
+{
+	PaxosRowDigest digest;
+	pg_cryptohash_ctx *hash; /* NULL while the text is short */
+} Digester;
+
+static void
+check_hash(pg_cryptohash_ctx *hash, int result)
+{
+	if (result < 0)
+		elog(ERROR, "could not compute the digest of a row: %s", pg_cryptohash_error(hash));
+}
+
+static void
+add_to_digest(Digester *d, const void *data, Size size)
+{
+	uint8 *bytes = d->digest.bytes;
+
+	if (d->hash == NULL && bytes[LENGTH_BYTE] + size <= LENGTH_BYTE)
+	{
+		memcpy(bytes + bytes[LENGTH_BYTE], data, size);
+		bytes[LENGTH_BYTE] += size;
+		return;
+	}
+	if (d->hash == NULL)
+	{
+		d->hash = pg_cryptohash_create(PG_SHA256);
+		check_hash(d->hash, pg_cryptohash_init(d->hash));
+		check_hash(d->hash, pg_cryptohash_update(d->hash, bytes, bytes[LENGTH_BYTE]));
+	}
+	check_hash(d->hash, pg_cryptohash_update(d->hash, data, size));
+}
+
 static PaxosRowDigest
 digest_by(PaxosFinder *f, FmgrInfo *output, TupleTableSlot *row)
 {
 	const PaxosIdentityColumns *columns = paxos_identity_columns(f->identity, row);
-	pg_cryptohash_ctx *hash = pg_cryptohash_create(PG_SHA256);
-	bool failed = pg_cryptohash_init(hash) < 0;
-	PaxosRowDigest digest;
+	Digester d = {0};
 
-	for (int i = 0; i < columns->n && !failed; i++)
+	for (int i = 0; i < columns->n; i++)
 	{
 		AttrNumber attnum = columns->attnum[i];
 		bool isnull;
@@ -187,13 +224,16 @@ digest_by(PaxosFinder *f, FmgrInfo *output, TupleTableSlot *row)
 		if (isnull)
 			continue;
 		text = paxos_fixed_output(&output[attnum - 1], value);
-		failed = pg_cryptohash_update(hash, (uint8 *) &attnum, sizeof(attnum)) < 0 ||
-				 pg_cryptohash_update(hash, (uint8 *) text, strlen(text) + 1) < 0;
+		add_to_digest(&d, &attnum, sizeof(attnum));
+		add_to_digest(&d, text, strlen(text) + 1);
 	}
-	if (failed || pg_cryptohash_final(hash, digest.bytes, sizeof(digest.bytes)) < 0)
-		elog(ERROR, "could not compute the digest of a row: %s", pg_cryptohash_error(hash));
-	pg_cryptohash_free(hash);
-	return digest;
+	if (d.hash != NULL)
+	{
+		check_hash(d.hash, pg_cryptohash_final(d.hash, d.digest.bytes, sizeof(d.digest.bytes)));
+		pg_cryptohash_free(d.hash);
+		d.digest.bytes[LENGTH_BYTE] = PG_UINT8_MAX;
+	}
+	return d.digest;
 }
 
 static PaxosRowDigest
