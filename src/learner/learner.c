@@ -776,7 +776,8 @@ paxos_learner_main(Datum arg)
 				if (paxos_learner.identity_seen == 0)
 					continue;
 			}
-			if (paxos_learner.attempts > 0 && paxos_learner.retry_at <= paxos_now_us())
+			if (paxos_learner.attempts >= PAXOS_STUCK_AFTER &&
+				paxos_learner.retry_at <= paxos_now_us())
 				TRY_WORK(paxos_upgrade_script(true), "could not update the extension", (void) 0);
 			failure_at = paxos_failure_work();
 			busy = load_snapshot(&a);
