@@ -29,8 +29,10 @@
 #include "replication/walreceiver.h"
 #include "replication/worker_internal.h"
 #include "storage/ipc.h"
+#include "storage/proc.h"
 #include "storage/shmem.h"
 #include "storage/spin.h"
+#include "utils/guc.h"
 #include "utils/inval.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
@@ -88,8 +90,9 @@ static bool fills_local_table;
 
 static struct
 {
-	int n_withheld; /* COMMIT messages */
-	px_usec began;  /* when the first was */
+	int n_withheld;   /* COMMIT messages */
+	px_usec began;    /* when the first was */
+	int lock_timeout; /* the setting before that */
 	bool has_run_statement;
 	bool has_failed; /* it was aborted with more than one */
 } group;
@@ -338,6 +341,33 @@ may_grow(void)
 	return !paxos_recording_is_needed() && !may_change_local_table();
 }
 
+static void
+set_lock_timeout(int ms, GucAction action)
+{
+	(void) set_config_option("lock_timeout", psprintf("%d", ms), PGC_SUSET, PGC_S_SESSION, action,
+							 true, 0, false);
+}
+
+/* A group holds locks that its members would have released.  It must fail before another session takes that for a deadlock. */
+static void
+begin_group(void)
+{
+	int ms = Max(DeadlockTimeout / 2, 1);
+
+	group.began = paxos_now_us();
+	group.lock_timeout = LockTimeout;
+	if (LockTimeout == 0 || LockTimeout > ms)
+		set_lock_timeout(ms, GUC_ACTION_LOCAL);
+}
+
+/* The exception handler of a trigger would swallow that error, and the trigger's work with it. */
+static void
+lift_lock_timeout(SubXactEvent event, SubTransactionId own, SubTransactionId parent, void *arg)
+{
+	if (event == SUBXACT_EVENT_START_SUB && group.n_withheld > 0)
+		set_lock_timeout(group.lock_timeout, GUC_ACTION_SAVE);
+}
+
 /* Returns its length.  The worker's next message, if there is one. */
 static int
 next_message(char **data, pgsocket *socket)
@@ -391,7 +421,7 @@ receive(WalReceiverConn *conn, char **data, pgsocket *socket)
 		if (!has_next_member())
 			return len;
 		if (group.n_withheld++ == 0)
-			group.began = paxos_now_us();
+			begin_group();
 		in_remote_transaction = false; /* as the COMMIT would have left it for the next BEGIN */
 	}
 }
@@ -404,6 +434,7 @@ install(void)
 
 	n_singly = take_failure();
 	CacheRegisterSyscacheCallback(SUBSCRIPTIONRELMAP, forget_tables, (Datum) 0);
+	RegisterSubXactCallback(lift_lock_timeout, NULL);
 	functions = *WalReceiverFunctions;
 	receive_from_publisher = functions.walrcv_receive;
 	functions.walrcv_receive = receive;

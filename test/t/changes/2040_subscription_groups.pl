@@ -92,11 +92,23 @@ $n1->sql("ALTER SUBSCRIPTION s SKIP (lsn = '$lsns[0]'); ALTER SUBSCRIPTION s ENA
 arrives('SKIP leaves out that transaction alone', $n1);
 is($n1->sql('SELECT apply_error_count FROM pg_stat_subscription_stats'), 1, 'one error is counted');
 
+# ---- a lock ----
+
+# No transaction of the publisher has both tables.  The worker looks for a deadlock only once, so the session would be the victim.
+my $migration = $n1->session;
+$migration->query('BEGIN; LOCK TABLE account');
+backlog(events(2) . 'INSERT INTO account VALUES (3)');
+$n1->poll_sql(q{SELECT count(*) FROM pg_locks WHERE relation = 'account'::regclass AND waitstart < now() - interval '1.5s'}, 1);
+is($migration->query('LOCK TABLE newest; SELECT n FROM newest'), $newest, 'a member that waits for a lock does not hold up those before it');
+$migration->query('COMMIT');
+arrives('... and follows later', $n1, 'account');
+
 # ---- those who could tell ----
 
 $n1->sql(<<'END');
-CREATE TABLE audit (xid xid8);
-CREATE FUNCTION route() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO public.audit VALUES (pg_current_xact_id()); RETURN NULL; END';
+CREATE TABLE audit (xid xid8, timeout text DEFAULT current_setting('lock_timeout'));
+CREATE FUNCTION route() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO public.audit VALUES (pg_current_xact_id()); RETURN NULL;
+  EXCEPTION WHEN OTHERS THEN RETURN NULL; END';
 CREATE TRIGGER a_route BEFORE INSERT ON routed FOR EACH ROW EXECUTE FUNCTION route();
 ALTER TABLE routed ENABLE REPLICA TRIGGER a_route;
 CREATE CONSTRAINT TRIGGER audit AFTER INSERT ON audited INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION route();
@@ -107,6 +119,7 @@ backlog(events(3) . 'INSERT INTO audited VALUES (1);' x 5 . 'INSERT INTO routed 
 	  . 'INSERT INTO outbox VALUES (1); DELETE FROM outbox;' x 5);
 arrives('with triggers and a change feed', $n1, 'audited');
 is($n1->sql('SELECT count(*), count(DISTINCT xid::text) FROM audit'), '10|10', 'a trigger sees each transaction by itself');
+is($n1->sql('SELECT DISTINCT timeout FROM audit'), '0', '... and cannot catch the lock timeout of a group');
 is($n1->sql(q{SELECT string_agg(op::text, '' ORDER BY position) FROM paxos_changes('outbox', (SELECT since FROM paxos.changes_kept)) WHERE op <> 'P'}),
 	'ID' x 5, 'so does a change feed');
 
@@ -144,6 +157,7 @@ $n1->sql('DROP SUBSCRIPTION l');
 
 # The log decides a group, and its node dies before that can commit.
 arrives('before a crash', $n1);
+$n1->sql(q{ALTER SYSTEM SET deadlock_timeout = '10min'});    # for the last case, whose group must go on waiting
 PaxosCluster::stand_still($n1->worker_pid('learner'));
 backlog(events(20));
 $n2->poll_sql('SELECT n > ' . ($newest - 20) . ' FROM newest');
