@@ -5,7 +5,9 @@
 #	make fuzz TIME=60	so many seconds of each target, beginning with the corpus
 #	make fuzz TARGETS=acceptor TIME=1800
 #	make minimise		keep of corpus and findings what covers something, and no more
+#	make add TARGETS=acceptor INPUTS=failed/crash-...	put inputs into the corpus
 #
+# The corpus of a target is corpus/TARGET.tar, which is unpacked into build/corpus/TARGET.
 # New inputs gather in found/TARGET; an input that fails is kept in failed/.
 
 CLANG ?= clang
@@ -72,18 +74,26 @@ build/fuzz_expr: build/command_server.o $(EXPRESSION)
 build/fuzz_expr: LINK = -no-pie -Wl,--unresolved-symbols=ignore-all
 build/fuzz_expr.o: FUZZ_CFLAGS += -fno-pie
 
+# Equal inputs give equal archives, whoever packs them and whenever.
+unpack = rm -rf build/corpus/$(1) && mkdir -p build/corpus/$(1) && \
+	{ [ ! -e corpus/$(1).tar ] || tar -xf corpus/$(1).tar -C build/corpus/$(1); }
+pack = tar -cf build/$(1).tar -C $(2) --format=ustar --sort=name --mtime=@0 --owner=0 --group=0 --numeric-owner \
+	--mode=a=rX,u+w,a-s . && mv build/$(1).tar corpus/$(1).tar && \
+	echo "$(1): $$(ls $(2) | wc -l) inputs, $$(cat $(2)/* | wc -c) bytes"
+
 # Two tests a target: the corpus, and a little fuzzing, the same each time.
 check: all
 	@mkdir -p failed; passed=0; failed=0; \
 	for t in $(TARGETS); do \
 		found=$$(mktemp -d); \
-		n=$$(ls corpus/$$t | wc -l); \
-		if [ $$n -gt 0 ] && $(RUN) build/fuzz_$$t $(OPTIONS) corpus/$$t/* >$$found.log 2>&1; then \
+		$(call unpack,$$t) || exit 1; \
+		n=$$(ls build/corpus/$$t | wc -l); \
+		if [ $$n -gt 0 ] && $(RUN) build/fuzz_$$t $(OPTIONS) build/corpus/$$t/* >$$found.log 2>&1; then \
 			echo "ok - $$t: $$n kept inputs"; passed=$$((passed + 1)); \
 		else \
 			echo "not ok - $$t: kept inputs"; tail -40 $$found.log; failed=$$((failed + 1)); \
 		fi; \
-		if $(RUN) build/fuzz_$$t $(OPTIONS) -seed=1 -max_total_time=$(CHECK_TIME) $$found corpus/$$t >$$found.log 2>&1; then \
+		if $(RUN) build/fuzz_$$t $(OPTIONS) -seed=1 -max_total_time=$(CHECK_TIME) $$found build/corpus/$$t >$$found.log 2>&1; then \
 			echo "ok - $$t: $$(sed -n 's/^stat::number_of_executed_units: *//p' $$found.log) runs"; passed=$$((passed + 1)); \
 		else \
 			echo "not ok - $$t: fuzzing"; tail -40 $$found.log; failed=$$((failed + 1)); \
@@ -94,20 +104,23 @@ check: all
 
 fuzz: all
 	@mkdir -p failed; for t in $(TARGETS); do \
-		mkdir -p found/$$t corpus/$$t; \
+		mkdir -p found/$$t; $(call unpack,$$t) || exit 1; \
 		echo "# $$t, $(TIME) s"; \
-		$(RUN) build/fuzz_$$t $(OPTIONS) -max_total_time=$(TIME) found/$$t corpus/$$t >found/$$t.log 2>&1 || \
+		$(RUN) build/fuzz_$$t $(OPTIONS) -max_total_time=$(TIME) found/$$t build/corpus/$$t >found/$$t.log 2>&1 || \
 			{ tail -60 found/$$t.log; exit 1; }; \
 		sed -n '/DONE\|stat::number_of_executed_units\|stat::average/p' found/$$t.log; \
 	done
 
 minimise: all
 	@for t in $(TARGETS); do \
-		mkdir -p found/$$t corpus/$$t build/kept/$$t; rm -f build/kept/$$t/*; \
-		$(RUN) build/fuzz_$$t -set_cover_merge=1 -max_len=4096 build/kept/$$t corpus/$$t found/$$t >/dev/null 2>&1 || exit 1; \
-		rm -rf corpus/$$t; mv build/kept/$$t corpus/$$t; \
-		echo "$$t: $$(ls corpus/$$t | wc -l) inputs, $$(cat corpus/$$t/* | wc -c) bytes"; \
+		mkdir -p found/$$t build/kept/$$t; rm -f build/kept/$$t/*; $(call unpack,$$t) || exit 1; \
+		$(RUN) build/fuzz_$$t -set_cover_merge=1 -max_len=4096 build/kept/$$t build/corpus/$$t found/$$t >/dev/null 2>&1 || exit 1; \
+		$(call pack,$$t,build/kept/$$t) || exit 1; \
 	done
+
+add:
+	$(if $(and $(INPUTS),$(filter 1,$(words $(TARGETS)))),,$(error usage: make add TARGETS=target INPUTS="file..."))
+	@$(call unpack,$(TARGETS)) && cp $(INPUTS) build/corpus/$(TARGETS)/ && $(call pack,$(TARGETS),build/corpus/$(TARGETS))
 
 build:
 	mkdir -p $@
@@ -117,4 +130,4 @@ clean:
 
 # objects are kept for the next time
 .SECONDARY:
-.PHONY: all check fuzz minimise clean
+.PHONY: all check fuzz minimise add clean
