@@ -686,20 +686,29 @@ sub stop_all
 my $test = $$;
 $SIG{TERM} = sub { $$ == $test ? exit 143 : POSIX::_exit(143) };
 
-END
+# Ends all clusters but the spared one.  The directories of a test that failed are kept: its logs say why.
+sub end_clusters
 {
-	my $status = $?;
-	for my $c (@living) { eval { $c->stop_all }; }
-	# Keep the directories of a test that failed: its logs say why.
-	if ($status == 0 && Test::More->builder->is_passing && !$ENV{PAXOS_KEEP})
+	my ($passed, $spared) = @_;
+	my @ending = grep { !$spared || $_ != $spared } @living;
+	@living = $spared // ();
+	for my $c (@ending) { eval { $c->stop_all }; }
+	if ($passed && !$ENV{PAXOS_KEEP})
 	{
-		$_->leave_databases for grep { $_->{ended} } map { $_->nodes } @living;
-		system('rm', '-rf', $_->{dir}) for @living;
+		$_->leave_databases for grep { $_->{ended} } map { $_->nodes } @ending;
+		system('rm', '-rf', $_->{dir}) for @ending;
 	}
 	else
 	{
-		print STDERR "# servers kept in $_->{dir}\n" for @living;
+		print STDERR "# servers kept in $_->{dir}\n" for @ending;
 	}
+	return;
+}
+
+END
+{
+	my $status = $?;
+	end_clusters($status == 0 && Test::More->builder->is_passing);
 	$? = $status;
 }
 
