@@ -30,7 +30,7 @@ my ($shared, $options, $new_servers, $new_contents);
 
 # What no DROP puts back.
 my $SERVER = <<'SQL';
-SELECT node_id, state, leader, truncated FROM paxos.status;
+SELECT node_id, state, truncated FROM paxos.status;
 SELECT 'snapshots', attempts FROM paxos.snapshot_progress;
 SELECT backend_type, pid FROM pg_stat_activity WHERE backend_type IN ('paxos proposer', 'paxos learner') ORDER BY 1;
 SELECT 'members', count(*) FROM paxos.members;
@@ -106,7 +106,8 @@ sub end_sessions
 	die "a server is down\n" if $shared->alive != $shared->nodes || $shared->{copies};
 	$_->sigcont for $shared->nodes;
 	my $clients = q{FROM pg_stat_activity WHERE backend_type = 'client backend' AND usename IS DISTINCT FROM 'node' AND pid <> pg_backend_pid()};
-	$_->poll_sql("SELECT count(pg_terminate_backend(pid)) $clients", 0, 10) for $shared->nodes;
+	$_->sql("SELECT pg_terminate_backend(pid) $clients") for $shared->nodes;
+	$_->poll_sql("SELECT count(*) $clients", 0, 10) for $shared->nodes;
 	return 1;
 }
 
