@@ -26,7 +26,9 @@
 #include "base/require.h"
 #include "base/shmem.h"
 #include "base/sql_function.h"
+#include "config/fallback.h"
 #include "config/preload.h"
+#include "config/rules.h"
 #include "config/server.h"
 #include "config/watch.h"
 #include "net/connection.h"
@@ -85,6 +87,12 @@ paxos_sql_alter_system(PG_FUNCTION_ARGS)
 	statement->setstmt = set;
 	set->name = text_to_cstring(PG_GETARG_TEXT_PP(0));
 	set->kind = PG_ARGISNULL(1) ? VAR_RESET : VAR_SET_VALUE;
+	if (strcmp(set->name, PAXOS_RULES_SETTING) == 0)
+	{
+		paxos_set_rules(PG_ARGISNULL(1) ? NULL : text_to_cstring(PG_GETARG_TEXT_PP(1)),
+						PG_GETARG_BOOL(2));
+		PG_RETURN_VOID();
+	}
 	if (set->kind == VAR_SET_VALUE)
 	{
 		char *value = text_to_cstring(PG_GETARG_TEXT_PP(1));
@@ -96,7 +104,10 @@ paxos_sql_alter_system(PG_FUNCTION_ARGS)
 	if (pg_strcasecmp(set->name, PAXOS_PRELOAD_SETTING) == 0)
 		paxos_preload_check(ExtractSetVariableArgs(set));
 	if (!PG_GETARG_BOOL(2))
+	{
+		paxos_fallback_remember(set->name);
 		AlterSystemSetConfigFile(statement);
+	}
 	PG_RETURN_VOID();
 }
 

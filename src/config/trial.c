@@ -78,7 +78,8 @@ run_server(const char *directory, const char *asked)
 	for (const char *c = my_exec_path; *c != '\0'; c++)
 		appendStringInfo(&text, *c == '\'' ? "'\\%c'" : "%c", *c);
 	output = OpenPipeStream(psprintf("'%s' -D %s -c log_line_prefix= -c log_destination=stderr "
-									 "-c log_error_verbosity=default -c lc_messages=C -C %s 2>&1",
+									 "-c log_error_verbosity=default -c log_min_messages=warning "
+									 "-c lc_messages=C -C %s 2>&1",
 									 text.data, directory, asked),
 							"r");
 	if (output == NULL)

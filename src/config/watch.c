@@ -35,6 +35,7 @@
 #include "base/shmem.h"
 #include "base/worker.h"
 #include "config/certificates.h"
+#include "config/fallback.h"
 #include "config/watch.h"
 #include "session/mailbox.h"
 #include "tables/table.h"
@@ -58,9 +59,11 @@ typedef struct Digests
 
 static Digests *digests = NULL;
 
+/* The postmaster asks for this when it has loaded the libraries, which is where a trial ends. */
 Size
 paxos_config_shmem_size(void)
 {
+	paxos_fallback_begin_start();
 	return MAXALIGN(sizeof(Digests));
 }
 
@@ -176,7 +179,7 @@ look_at_settings(List *members)
 
 	/* Whoever is fetching holds a lock that conflicts with this one. */
 	if (((foreign != 0 && foreign != digest) ||
-		 (rejected.len > 0 && tried_after != PgReloadTime)) &&
+		 ((rejected.len > 0 || paxos_has_fallen_back()) && tried_after != PgReloadTime)) &&
 		ConditionalLockRelationOid(RelationGetRelid(rel), ShareLock) &&
 		paxos_worker_launch("paxos settings", "paxos_settings_main"))
 		tried_after = PgReloadTime;
@@ -208,6 +211,8 @@ paxos_config_watch(void)
 
 	if (paxos_now_us() < look_at && reloaded_at == PgReloadTime)
 		return;
+	if (look_at == 0)
+		paxos_fallback_end_start();
 	look_at = paxos_now_us() + LOOK_US;
 	reloaded_at = PgReloadTime;
 	PG_TRY();

@@ -52,7 +52,7 @@ sub completions
 		COMP_WORDS=($line); COMP_CWORD=\$((\${#COMP_WORDS[@]} - 1)); _paxosctl; echo \${COMPREPLY[*]}'});
 }
 my @commands = grep { !/^-/ } completions('paxosctl ""');
-is("@commands", 'init invite join replicate status doctor config activity restart drain undrain replace remove leave rejoin recover open transfer renew run probe',
+is("@commands", 'init invite join replicate status doctor config activity restart drain undrain replace remove leave rejoin recover open transfer renew rekey run probe',
 	'commands are completed');
 is(join(' ', completions('paxosctl join --res')), '--restart --restart-command', 'options');
 is(join(' ', completions('paxosctl remove d')), 'db2 db3', 'and members');

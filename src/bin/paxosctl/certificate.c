@@ -7,6 +7,13 @@
  *
  * A node has one certificate for both directions.  As a server it is checked by its
  * subjectAltName, which is the host.  As a client it is checked by its common name, which is the role.
+ *
+ * An authority that replaces another one has the same name, and a "link": a certificate for its key that is signed by its
+ * predecessor.  Servers present all links, so a client that trusts an earlier authority verifies them.  No link leads the other
+ * way, so whoever trusts only the current authority accepts nothing that an earlier one has signed.  The "chain" is the links,
+ * newest first, and then the certificate of the oldest authority.  It follows the key in that one's file.
+ *
+ * The authorities of version 1.4 allow no intermediate certificates.  RFC 5280 does not count those that keep the name.
  */
 #include <string.h>
 #include <time.h>
@@ -113,12 +120,74 @@ read_certificate(const char *path)
 	return certificate;
 }
 
+Certificates *
+parse_certificates(const char *text)
+{
+	Certificates *all = sk_X509_new_null();
+	BIO *memory = text != NULL ? BIO_new_mem_buf(text, -1) : NULL;
+
+	for (X509 *next; memory != NULL && (next = PEM_read_bio_X509(memory, NULL, NULL, "")) != NULL;)
+		sk_X509_push(all, next);
+	BIO_free(memory);
+	ERR_clear_error();
+	return all;
+}
+
+static const char *
+certificates_pem(const Certificates *all, int first)
+{
+	Buffer text = {0};
+
+	for (int i = first; i < sk_X509_num(all); i++)
+		append(&text, "%s", certificate_pem(sk_X509_value(all, i)));
+	return contents(&text);
+}
+
+/* OpenSSL ends a chain only at a certificate that is signed by itself, or is marked like this. */
+const char *
+trusted_pem(X509 *certificate)
+{
+	BIO *memory = BIO_new(BIO_s_mem());
+	X509 *copy = X509_dup(certificate);
+
+	check(memory != NULL && copy != NULL &&
+			  X509_add1_trust_object(copy, OBJ_nid2obj(NID_server_auth)) &&
+			  PEM_write_bio_X509_AUX(memory, copy),
+		  "encode a certificate");
+	return take_text(memory);
+}
+
+Authority
+stored_authority(void)
+{
+	const char *text = read_file(AUTHORITY_KEY_FILE);
+	Certificates *trusted = parse_certificates(read_file(AUTHORITY_CERTIFICATE_FILE));
+
+	for (int i = 0; i < sk_X509_num(trusted); i++)
+	{
+		X509 *certificate = sk_X509_value(trusted, i);
+		Authority authority = {parse_key_of(certificate, text), certificate,
+							   parse_certificates(text)};
+
+		if (sk_X509_num(authority.chain) == 0)
+			sk_X509_push(authority.chain, certificate);
+		if (authority.key != NULL)
+			return authority;
+	}
+	return (Authority){0};
+}
+
 X509 *
 read_authority(void)
 {
-	X509 *certificate = read_certificate(AUTHORITY_CERTIFICATE_FILE);
+	return stored_authority().certificate;
+}
 
-	return parse_key_of(certificate, read_file(AUTHORITY_KEY_FILE)) != NULL ? certificate : NULL;
+const char *
+authority_key_file(Authority authority)
+{
+	return format("%s%s", key_pem(authority.key),
+				  sk_X509_num(authority.chain) > 1 ? certificates_pem(authority.chain, 0) : "");
 }
 
 /* ---- issuing ---- */
@@ -165,28 +234,86 @@ sign(X509 *certificate, X509 *issuer, EVP_PKEY *issuer_key)
 		  "sign a certificate");
 }
 
+/* Without a signer, it signs itself. */
+static X509 *
+authority_certificate(const char *name, EVP_PKEY *key, const Authority *signer)
+{
+	X509 *certificate = begin_certificate(name, key, AUTHORITY_LIFETIME);
+
+	add_extension(certificate, certificate, NID_basic_constraints, "critical,CA:TRUE");
+	add_extension(certificate, certificate, NID_key_usage, "critical,keyCertSign,cRLSign");
+	sign(certificate, signer != NULL ? signer->certificate : certificate,
+		 signer != NULL ? signer->key : key);
+	return certificate;
+}
+
+static const char *
+name_of(X509 *certificate)
+{
+	const X509_NAME *subject = X509_get_subject_name(certificate);
+	const X509_NAME_ENTRY *entry = X509_NAME_get_entry(subject, 0);
+	const ASN1_STRING *name = entry != NULL ? X509_NAME_ENTRY_get_data(entry) : NULL;
+
+	return name != NULL ? format("%.*s", ASN1_STRING_length(name), ASN1_STRING_get0_data(name))
+						: "";
+}
+
+Authority
+successor_of(Authority authority, EVP_PKEY *key)
+{
+	const char *name = name_of(authority.certificate);
+	Authority next = {key != NULL ? key : generate_key(), NULL, sk_X509_dup(authority.chain)};
+
+	if (sk_X509_num(next.chain) >= LONGEST_CHAIN)
+		next.chain = parse_certificates(certificate_pem(authority.certificate));
+	next.certificate = authority_certificate(name, next.key, NULL);
+	sk_X509_unshift(next.chain, authority_certificate(name, next.key, &authority));
+	return next;
+}
+
+const char *
+trusting_only(X509 *authority, const char *trusted)
+{
+	Certificates *all = parse_certificates(trusted);
+
+	for (int i = sk_X509_num(all) - 1; i >= 0; i--)
+	{
+		if (X509_subject_name_cmp(sk_X509_value(all, i), authority) == 0)
+			(void) sk_X509_delete(all, i);
+	}
+	sk_X509_unshift(all, authority);
+	return certificates_pem(all, 0);
+}
+
 void
 store_authority(X509 *certificate, const char *key)
 {
-	if (parse_key_of(certificate, key) == NULL)
+	X509 *link = sk_X509_value(parse_certificates(key), 0);
+	EVP_PKEY *parsed = parse_key_of(link != NULL ? link : certificate, key);
+
+	if (parsed == NULL)
 		fail(EXIT_ERROR, NULL, "Run \"paxosctl doctor\" on the member that issued the token.",
 			 "the key of the certificate authority does not match its certificate");
+	if (link != NULL)
+		certificate = authority_certificate(name_of(link), parsed, NULL);
 	create_own_directory();
+	remove_file(DUE_FILE);
 	write_file(AUTHORITY_KEY_FILE, key);
 	write_file(AUTHORITY_CERTIFICATE_FILE, certificate_pem(certificate));
+}
+
+void
+store_authority_of(const Certificates *presented, EVP_PKEY *key)
+{
+	store_authority(NULL, format("%s%s", key_pem(key), certificates_pem(presented, 1)));
 }
 
 /* The ids differ, so that a client can trust several clusters. */
 static void
 store_new_authority(EVP_PKEY *key, const char *id)
 {
-	X509 *certificate =
-		begin_certificate(format("paxos_ext authority %s", id), key, AUTHORITY_LIFETIME);
-
-	add_extension(certificate, certificate, NID_basic_constraints, "critical,CA:TRUE,pathlen:0");
-	add_extension(certificate, certificate, NID_key_usage, "critical,keyCertSign,cRLSign");
-	sign(certificate, certificate, key);
-	store_authority(certificate, key_pem(key));
+	store_authority(authority_certificate(format("paxos_ext authority %s", id), key, NULL),
+					key_pem(key));
 }
 
 void
@@ -273,23 +400,43 @@ alternative_names(const char *host)
 	return names.data;
 }
 
-/* The file includes the authority's certificate, which a joining server gets in the handshake. */
+/* The file includes the chain, which is also how a joining server gets the authority's certificate. */
+static const char *
+node_file(Authority authority, X509_EXTENSION *names, long lifetime)
+{
+	EVP_PKEY *key = generate_key();
+	X509 *certificate = begin_certificate(NODE_ROLE, key, lifetime);
+
+	check(authority.key != NULL, "read the certificate authority");
+	add_extension(certificate, authority.certificate, NID_basic_constraints, "critical,CA:FALSE");
+	add_extension(certificate, authority.certificate, NID_key_usage, "critical,digitalSignature");
+	add_extension(certificate, authority.certificate, NID_ext_key_usage, "serverAuth,clientAuth");
+	check(names != NULL && X509_add_ext(certificate, names, -1), "create a certificate");
+	sign(certificate, authority.certificate, authority.key);
+	return format("%s%s%s", certificate_pem(certificate), certificates_pem(authority.chain, 0),
+				  key_pem(key));
+}
+
 void
 issue_node_certificate(const char *host)
 {
-	X509 *authority = read_certificate(AUTHORITY_CERTIFICATE_FILE);
-	EVP_PKEY *authority_key = parse_key_of(authority, read_file(AUTHORITY_KEY_FILE));
-	EVP_PKEY *key = generate_key();
-	X509 *certificate = begin_certificate(NODE_ROLE, key, options.valid_for);
+	X509_EXTENSION *names =
+		X509V3_EXT_nconf_nid(NULL, NULL, NID_subject_alt_name, alternative_names(host));
 
-	check(authority_key != NULL, "read the certificate authority");
-	add_extension(certificate, authority, NID_basic_constraints, "critical,CA:FALSE");
-	add_extension(certificate, authority, NID_key_usage, "critical,digitalSignature");
-	add_extension(certificate, authority, NID_ext_key_usage, "serverAuth,clientAuth");
-	add_extension(certificate, authority, NID_subject_alt_name, alternative_names(host));
-	sign(certificate, authority, authority_key);
-	write_file(NODE_FILE, format("%s%s%s", certificate_pem(certificate), certificate_pem(authority),
-								 key_pem(key)));
+	write_file(NODE_FILE, node_file(stored_authority(), names, options.valid_for));
+}
+
+const char *
+node_file_like(X509 *former, Authority authority)
+{
+	int days;
+	int seconds;
+
+	check(ASN1_TIME_diff(&days, &seconds, X509_get0_notBefore(former), X509_get0_notAfter(former)),
+		  "read the lifetime of a certificate");
+	return node_file(authority,
+					 X509_get_ext(former, X509_get_ext_by_NID(former, NID_subject_alt_name, -1)),
+					 days * SECONDS_PER_DAY + seconds - BACKDATING);
 }
 
 /* ---- inspecting ---- */
@@ -317,15 +464,28 @@ fingerprint_of(const X509 *certificate)
 	return fingerprint;
 }
 
-bool
-has_fingerprint(const X509 *certificate, const Fingerprint *fingerprint)
+X509 *
+with_fingerprint(const Certificates *all, const Fingerprint *fingerprint)
 {
-	Fingerprint actual;
+	for (int i = 0; i < sk_X509_num(all); i++)
+	{
+		Fingerprint actual = fingerprint_of(sk_X509_value(all, i));
 
-	if (certificate == NULL)
-		return false;
-	actual = fingerprint_of(certificate);
-	return memcmp(actual.bytes, fingerprint->bytes, sizeof(actual.bytes)) == 0;
+		if (memcmp(actual.bytes, fingerprint->bytes, sizeof(actual.bytes)) == 0)
+			return sk_X509_value(all, i);
+	}
+	return NULL;
+}
+
+int
+position_of_key(const Certificates *all, EVP_PKEY *key)
+{
+	int i = key != NULL ? sk_X509_num(all) - 1 : -1;
+
+	while (i >= 0 && !X509_check_private_key(sk_X509_value(all, i), key))
+		i--;
+	ERR_clear_error();
+	return i;
 }
 
 double

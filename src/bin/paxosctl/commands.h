@@ -17,6 +17,7 @@ extern void command_open(void);
 extern void command_probe(void);
 extern void command_recover(void);
 extern void command_rejoin(void);
+extern void command_rekey(void);
 extern void command_remove(void);
 extern void command_renew(void);
 extern void command_replace(void);

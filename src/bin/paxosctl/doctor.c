@@ -14,10 +14,12 @@
 #include "cluster.h"
 #include "commands.h"
 #include "config/compare.h"
+#include "config/rules.h"
 #include "config/values.h"
 #include "files.h"
 #include "fixes.h"
 #include "handshake.h"
+#include "keys/due.h"
 #include "options.h"
 #include "report.h"
 #include "roles.h"
@@ -182,7 +184,9 @@ check_certificates(const Member *member)
 		!starts_with(conninfo_value(member->conninfo, "sslmode"), "verify"))
 		return false;
 	handshake = shake_hands(address);
-	for (int i = 0; i < sk_X509_num(handshake.chain); i++)
+
+	/* Nodes do not depend on the authorities that paxosctl has replaced. */
+	for (int i = 0; i < sk_X509_num(handshake.chain) && (i < 2 || !is_managed(member)); i++)
 	{
 		const X509 *certificate = sk_X509_value(handshake.chain, i);
 
@@ -269,6 +273,52 @@ check_roles(const Cluster *cluster)
 				missing);
 		suggest(FIX, "to create them without the right to log in",
 				sql_on(m, "SET paxos.ddl = tables; %s", statement_to_create_roles(m->conn, roles)));
+	}
+}
+
+/* A witness has nothing to back up.  The nodes' role of a cluster that was set up by hand may not see the command. */
+static PGresult *
+archiver_of(const Member *member)
+{
+	const char *sql =
+		"SELECT current_setting('archive_mode') <> 'off' AND (SELECT bool_or(setting NOT IN ('', '(disabled)')) "
+		"FROM pg_settings WHERE name IN ('archive_command', 'archive_library')) IS NOT FALSE AS is_on, "
+		"last_failed_time > coalesce(last_archived_time, '-infinity') AS fails, last_failed_wal "
+		"FROM pg_stat_archiver";
+
+	return member->conn != NULL && !member->witness ? try_query(member->conn, sql, NO_PARAMETERS)
+													: NULL;
+}
+
+static void
+check_archiving(const Cluster *cluster)
+{
+	PGresult *archivers[MAX_MEMBERS];
+	const Member *model = NULL;
+
+	for (int i = 0; i < cluster->n_members; i++)
+	{
+		archivers[i] = archiver_of(&cluster->members[i]);
+		if (field_is_true(archivers[i], 0, "is_on"))
+			model = &cluster->members[i];
+	}
+	for (int i = 0; model != NULL && i < cluster->n_members; i++)
+	{
+		const Member *m = &cluster->members[i];
+
+		if (equal(field(archivers[i], 0, "is_on"), "f"))
+		{
+			problem(m, "archive", "does not archive its WAL, but %s does", model->name);
+			suggest(CHECK, "to see the settings that it needs",
+					sql_on(model, "\\dconfig archive_*"));
+		}
+		else if (field_is_true(archivers[i], 0, "fails"))
+		{
+			problem(m, "archive", "fails to archive its WAL file %s",
+					field(archivers[i], 0, "last_failed_wal"));
+			suggest(CHECK, "to see since when; the server log has the cause",
+					sql_on(m, "TABLE pg_stat_archiver"));
+		}
 	}
 }
 
@@ -361,6 +411,18 @@ report_superseded(const Cluster *cluster)
 	finish(EXIT_NO_QUORUM);
 }
 
+/* No other member can be asked, and the usual fixes would not help. */
+static _Noreturn void
+report_replaced_keys(const Cluster *cluster)
+{
+	problem(NULL, "keys", "has replaced the keys that this server has, as member %s shows",
+			member_with_newer_keys(cluster)->name);
+	suggest(FIX, "to drop its consensus tables, after which it can join with a token",
+			paxosctl_on(own_member(cluster), "leave --force"));
+	(void) finish_problems();
+	finish(EXIT_NO_QUORUM);
+}
+
 void
 command_doctor(void)
 {
@@ -374,6 +436,8 @@ command_doctor(void)
 
 	if (cluster->superseded)
 		report_superseded(cluster);
+	if (member_with_newer_keys(cluster) != NULL)
+		report_replaced_keys(cluster);
 	if (self != NULL)
 		check_own_files(cluster, self);
 	else
@@ -404,7 +468,10 @@ command_doctor(void)
 			compare_versions(cluster, self, m);
 	}
 	compare_settings(cluster);
+	compare_rules(cluster);
 	check_roles(cluster);
+	check_archiving(cluster);
+	check_keys_due(cluster);
 
 	n_problems = finish_problems();
 	if (!options.json && n_problems == 0)

@@ -12,7 +12,7 @@
 /*
  * These paths are relative to the data directory, which is the working directory of the server, and
  * of paxosctl (server.c).  One connection string is therefore valid on every member, wherever its
- * data directory is.  paxos.redeem_invitation() also knows the path of the authority's key.
+ * data directory is.  The extension also knows some of them (sql/1.2/80-invitations.sql, config/keys.c).
  */
 #define OWN_DIRECTORY "paxosctl"
 #define AUTHORITY_CERTIFICATE_FILE OWN_DIRECTORY "/ca.crt"
@@ -20,6 +20,9 @@
 
 /* The node's key and certificate are in one file, so that both are replaced atomically. */
 #define NODE_FILE OWN_DIRECTORY "/node.pem"
+
+/* Says why the authority has to be replaced.  It is empty or missing otherwise. */
+#define DUE_FILE OWN_DIRECTORY "/due"
 
 /* These exist while "init" or "join" is unfinished. */
 #define INIT_FILE OWN_DIRECTORY "/init"

@@ -325,8 +325,9 @@ suggest_for_unreachable(const Cluster *cluster, const Member *member)
 void
 suggest_for_certificate(const Member *member, bool of_authority)
 {
-	if (!of_authority && is_managed(member))
-		suggest(FIX, NULL, (ShellCommand){member, "paxosctl renew"});
+	if (is_managed(member))
+		suggest(FIX, NULL,
+				(ShellCommand){member, of_authority ? "paxosctl rekey" : "paxosctl renew"});
 	else
 		suggest(FIX, "after you have replaced the certificate's file",
 				sql_on(member, "SELECT pg_reload_conf()"));

@@ -81,6 +81,7 @@ invite(const Cluster *cluster, bool voter, const Member *replaced)
 {
 	const Member *self = require_managed_member(cluster);
 	Invitation invitation = {.token = {.sponsor = self->address, .database = server.database}};
+	X509 *presented = sk_X509_value(parse_certificates(read_file(NODE_FILE)), 1);
 	const char *token;
 
 	if (!member_is_up(self))
@@ -88,7 +89,7 @@ invite(const Cluster *cluster, bool voter, const Member *replaced)
 			 "Run this command on another member.", "this member cannot add servers");
 	require_quorum(cluster);
 
-	invitation.token.authority = fingerprint_of(read_authority());
+	invitation.token.authority = fingerprint_of(presented != NULL ? presented : read_authority());
 	random_bytes(invitation.token.id, sizeof(invitation.token.id));
 	random_bytes(invitation.token.password, sizeof(invitation.token.password));
 	invitation.expires =

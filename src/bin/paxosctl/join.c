@@ -18,6 +18,8 @@
 #include "files.h"
 #include "further.h"
 #include "join.h"
+#include "keys/due.h"
+#include "keys/replace.h"
 #include "local_tables.h"
 #include "options.h"
 #include "plan.h"
@@ -51,6 +53,9 @@
 static Sponsor sponsor;
 static Preparation preparation;
 
+/* Of the member that this run has removed, if it is still running. */
+static const char *replaced_conninfo;
+
 /* ---- checks ---- */
 
 static void
@@ -62,12 +67,12 @@ check_state(const char *state)
 		return;
 	leave = format("To drop its consensus tables and leave that cluster, run: %s",
 				   paxosctl_command(server_setting("port"), server.database, "leave --force"));
-	if (!has_fingerprint(read_authority(), &sponsor.token.authority))
-		fail(EXIT_ERROR, "\"paxosctl init\" is for the first server only.", leave,
-			 "this server is already in another cluster");
 	if (equal(state, "removed") || equal(state, "fenced"))
 		fail(EXIT_ERROR, NULL, leave, "this server has been %s",
 			 equal(state, "removed") ? "removed from the cluster" : "quarantined");
+	if (with_fingerprint(stored_authority().chain, &sponsor.token.authority) == NULL)
+		fail(EXIT_ERROR, "\"paxosctl init\" is for the first server only.", leave,
+			 "this server is already in another cluster");
 }
 
 static void
@@ -277,15 +282,20 @@ static void
 remove_replaced_if(const char *condition)
 {
 	PGresult *result;
-	const char *name = query_value(
-		sponsor.conn,
-		format("SELECT name FROM paxos.members m JOIN paxos.member_conninfos() c USING (node_id) "
-			   "WHERE node_id = %d AND (%s)",
-			   sponsor.replaces, condition),
-		NO_PARAMETERS);
+	PGresult *member =
+		query(sponsor.conn,
+			  format("SELECT name, connected, conninfo FROM paxos.members m "
+					 "JOIN paxos.member_conninfos() c USING (node_id) WHERE node_id = %d AND (%s)",
+					 sponsor.replaces, condition),
+			  NO_PARAMETERS);
+	const char *name = field(member, 0, "name");
 
 	if (name == NULL)
 		return;
+	if (sponsor.invited && !options.keep_keys)
+		mark_keys_due_on(sponsor.conn, name);
+	if (field_is_true(member, 0, "connected"))
+		replaced_conninfo = field(member, 0, "conninfo");
 	result = change_members("remove_member($1::text, false)", PARAMETERS(name));
 	if (!succeeded(result))
 		fail_query(sponsor.conn, result, NULL);
@@ -301,6 +311,7 @@ add_step(const void *argument)
 	PGresult *result;
 
 	connect_as_node(&sponsor);
+	adopt_trusted_authorities(sponsor.conn);
 	(void) node_state();
 	remove_replaced_if(
 		format("NOT m.connected OR " FOLDED_CONNINFO " = %s", quote_literal(lower_case(conninfo))));
@@ -338,6 +349,17 @@ close_step(const void *argument)
 	close_invitation(&sponsor);
 }
 
+/* This server can hear of the removal later than the sponsor. */
+static void
+revoke_step(const void *argument)
+{
+	double deadline = seconds_now() + (double) options.timeout;
+
+	while (member_with_id(read_cluster(), sponsor.replaces) != NULL && seconds_now() < deadline)
+		pause_briefly();
+	revoke_keys(replaced_conninfo);
+}
+
 /* ---- the command ---- */
 
 static void
@@ -355,7 +377,7 @@ plan_join(const char *state)
 	p->database = sponsor.token.database;
 	p->address = self != NULL ? self->address
 							  : chosen_address((int) strtol(server_setting("port"), NULL, 10));
-	p->new_authority = !has_fingerprint(read_authority(), &sponsor.token.authority);
+	p->new_authority = !has_authority(&sponsor);
 	match_cluster(p);
 	if (is_loopback(p->address.host) && !is_loopback(sponsor.token.sponsor.host))
 		fail(EXIT_USAGE, NULL,
@@ -404,6 +426,8 @@ plan_join(const char *state)
 		plan_add(remove_step, NULL, "remove member \"%s\" (first, if it is down)", old_name);
 	if (sponsor.invited)
 		plan_add(close_step, NULL, "drop the token's role on that member");
+	if (sponsor.invited && sponsor.replaces != 0 && !options.keep_keys)
+		plan_add(revoke_step, NULL, REVOKE_KEYS_STEP);
 }
 
 static void
@@ -429,8 +453,7 @@ join_without_token(Address member, const char *database, const char *state)
 {
 	const char *at_this_address;
 
-	sponsor.token = (Token){
-		.authority = fingerprint_of(read_authority()), .sponsor = member, .database = database};
+	sponsor.token = (Token){.sponsor = member, .database = database};
 	sponsor.voter = true;
 	connect_as_node(&sponsor);
 

@@ -9,6 +9,7 @@
 #include "commands.h"
 #include "drain.h"
 #include "further.h"
+#include "keys/due.h"
 #include "open.h"
 #include "options.h"
 #include "plan.h"
@@ -19,6 +20,10 @@
 
 /* For a member that is only a moment behind. */
 #define CATCH_UP_SECONDS 3
+
+#define NEW_TOKEN_ADVICE                                                                   \
+	"Run \"paxosctl leave --force\" here.  Then get a token with \"paxosctl replace\" or " \
+	"\"paxosctl invite\" on a member, and run \"paxosctl join\"."
 
 static long long
 applied_by(const Cluster *cluster, const Member *member)
@@ -119,6 +124,13 @@ drain_step(const void *argument)
 	}
 }
 
+/* This server cannot replace the authority itself, because it would know the new key. */
+static void
+mark_step(const void *name)
+{
+	mark_keys_due(name);
+}
+
 static void
 remove_step(const void *name)
 {
@@ -166,6 +178,9 @@ plan_leave(const char *state)
 	{
 		plan_add(drain_step, NULL, "drain the node, and give open transactions %ld seconds",
 				 options.drain_timeout);
+		if (is_managed(self) && !options.keep_keys)
+			plan_add(mark_step, self->name,
+					 "tell the members that this server still has their keys");
 		plan_add(remove_step, self->name, "remove member \"%s\" from the cluster", self->name);
 		plan_further_removal(cluster, self->name);
 	}
@@ -186,6 +201,8 @@ command_leave(void)
 
 	/* Also if an interrupted run has done all the rest. */
 	(void) undrain_node(server.conn);
+	if (has_marked_keys_due())
+		note("This server can still log in as a node.  To end that, %s.", how_to_rekey());
 	note("This server is in no cluster.  It can join one with \"paxosctl join\".");
 	note_if_closed();
 }
@@ -196,13 +213,11 @@ rejoin_step(const void *argument)
 	PGresult *result = try_query(server.conn, "CALL paxos.rejoin()", NO_PARAMETERS);
 
 	if (!succeeded(result))
-		fail_query(
-			server.conn, result,
-			has_sqlstate(result, "57P03")
-				? "Start the members that are down.  If a majority is lost for good, run "
-				  "\"paxosctl recover\"."
-				: "Run \"paxosctl leave --force\" here.  Then get a token with \"paxosctl "
-				  "replace\" or \"paxosctl invite\" on a member, and run \"paxosctl join\".");
+		fail_query(server.conn, result,
+				   has_sqlstate(result, "57P03")
+					   ? "Start the members that are down.  If a majority is lost for good, run "
+						 "\"paxosctl recover\"."
+					   : NEW_TOKEN_ADVICE);
 }
 
 static bool
@@ -324,7 +339,10 @@ command_rejoin(void)
 			 open_hint("A new member needs an empty server, and \"paxosctl join\"."),
 			 "another server runs at this member's address");
 	if (equal(state, "fenced") || equal(state, "removed"))
+	{
+		require_current_keys(survey_cluster(), NEW_TOKEN_ADVICE);
 		plan_rejoin();
+	}
 	else
 		plan_further_rejoins();
 	plan_add(wait_step, NULL, "wait until this node has the cluster's data");

@@ -7,6 +7,8 @@
 #include "cluster.h"
 #include "commands.h"
 #include "further.h"
+#include "keys/due.h"
+#include "keys/replace.h"
 #include "options.h"
 #include "plan.h"
 #include "report.h"
@@ -24,8 +26,27 @@ remove_step(const void *argument)
 {
 	const Member *member = argument;
 
+	if (is_managed(member) && !options.keep_keys)
+		mark_keys_due(member->name);
 	query(server.conn, format("SELECT %sremove_member($1::text, $2::boolean)", own_prefix()),
 		  PARAMETERS(member->name, json_bool(options.force)));
+}
+
+static void
+revoke_step(const void *conninfo)
+{
+	revoke_keys(conninfo);
+}
+
+/* 'member' is NULL if an earlier run has removed it. */
+static void
+plan_revocation(const Cluster *cluster, const Member *member)
+{
+	const Member *any = member != NULL ? member : cluster->members;
+
+	if (is_managed(any) && !options.keep_keys)
+		plan_add(revoke_step, member != NULL && member->conn != NULL ? member->conninfo : NULL,
+				 REVOKE_KEYS_STEP);
 }
 
 static void
@@ -58,6 +79,7 @@ command_remove(void)
 {
 	const Cluster *cluster;
 	const Member *member;
+	Member removed; /* a survey overwrites the cluster */
 	Cluster after;
 
 	open_cluster_database();
@@ -65,6 +87,7 @@ command_remove(void)
 	if (is_half_removed(cluster, options.argument))
 	{
 		plan_further_removal(cluster, options.argument);
+		plan_revocation(cluster, NULL);
 		plan_run();
 		result_add("removed", quote_json(options.argument));
 		return;
@@ -84,15 +107,18 @@ command_remove(void)
 			 "the cluster would have no quorum without member \"%s\"", member->name);
 	check_further_majorities(cluster, member);
 
+	removed = *member;
+	member = &removed;
 	plan_add(remove_step, member, "remove member \"%s\", leaving %d voter%s, of which %d may fail",
 			 member->name, after.voters, plural(after.voters), failures_tolerated(&after));
 	plan_further_removal(cluster, member->name);
+	plan_revocation(cluster, member);
 	plan_run();
 	result_add("removed", quote_json(member->name));
 	note("Member \"%s\" has been removed.", member->name);
-	if (is_managed(member))
-		note("Its data directory still has the cluster's keys.  Erase it, or the directory "
-			 "\"paxosctl\" in it.");
+	if (member->conninfo == NULL && !options.keep_keys)
+		note("If paxosctl has set it up, it can still log in as a node.  A superuser must run "
+			 "\"paxosctl rekey\".");
 }
 
 static void

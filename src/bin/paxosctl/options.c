@@ -53,6 +53,7 @@ static const Command commands[] = {
 	{"config", command_config, "[ACTION...]", "set, reset or show a setting on all members",
 	 "  paxosctl config set work_mem 64MB\n"
 	 "  paxosctl config set search_path '\"$user\", app'     # as in postgresql.conf\n"
+	 "  paxosctl config set pg_hba --value-file rules.conf  # the clients' lines of pg_hba.conf\n"
 	 "  paxosctl config reset work_mem\n"
 	 "  paxosctl config show          # all that were set, or the one that you name\n"},
 	{"activity", command_activity, NULL, "show the sessions of all members, and who blocks whom",
@@ -83,6 +84,8 @@ static const Command commands[] = {
 	 "  paxosctl transfer             # to the most up-to-date member\n"},
 	{"renew", command_renew, NULL, "give this server a new key and certificate",
 	 "  paxosctl renew --valid-for 90d\n"},
+	{"rekey", command_rekey, NULL, "replace the certificate authority, and the keys of all members",
+	 "  paxosctl rekey\n"},
 	{"run", command_run, "[-- ARGUMENT...]", "run a container's server, and form or join a cluster",
 	 "  PAXOS_PEERS=db1,db2,db3 PAXOS_SECRET_FILE=/run/secrets/cluster paxosctl run\n"
 	 "  paxosctl run -- -c max_connections=200      # arguments for postgres\n"},
@@ -147,8 +150,10 @@ static const Option option_table[] = {
 	{"expires", "DURATION", "invite replace", "the token's lifetime (default: 1h)",
 	 .duration = &options.expires},
 	{"no-vote", NULL, "invite", "invite a non-voting member", .flag = &options.no_vote},
-	{"force", NULL, "remove restart drain leave replicate",
-	 "even if voters are down, or sessions are in the way", .flag = &options.force},
+	{"keep-keys", NULL, "join remove leave", "the former member's keys stay valid",
+	 .flag = &options.keep_keys},
+	{"force", NULL, "remove restart drain leave replicate rekey",
+	 "even if voters are down, or clients are in the way", .flag = &options.force},
 	{"copied", NULL, "open", "accept a copy that is not a fresh base backup",
 	 .flag = &options.copied},
 	{"rollback-prepared", NULL, "open", "roll back the cluster's prepared transactions in the copy",
@@ -159,7 +164,7 @@ static const Option option_table[] = {
 	 .text = &options.http},
 	{"watch", NULL, "status", "repeat every two seconds", .flag = &options.watch, .letter = 'w'},
 	{"dry-run", NULL,
-	 "init invite join replicate config restart drain undrain replace remove leave rejoin recover open transfer renew",
+	 "init invite join replicate config restart drain undrain replace remove leave rejoin recover open transfer renew rekey",
 	 "show the changes, but do not make them", .flag = &options.dry_run, .letter = 'n'},
 	{"pgdata", "DIRECTORY", NULL, "the server's data directory", .text = &options.pgdata,
 	 .letter = 'D'},

@@ -41,6 +41,7 @@ typedef struct Options
 	bool dry_run;
 	bool force;
 	bool json;
+	bool keep_keys;
 	bool no_roles;
 	bool no_update;
 	bool no_vote;

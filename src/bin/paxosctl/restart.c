@@ -7,6 +7,7 @@
  * for one.
  *
  * Ctrl-C waits for the restart (interrupt.c).  If the server does not start with a changed configuration, the change is undone.
+ * For shared settings the server does that itself (config/fallback.c in the extension).
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -30,6 +31,7 @@
 #include "restart.h"
 #include "server.h"
 
+#define AUTO_FILE "postgresql.auto.conf"
 #define RELOAD_SECONDS 15
 #define MAX_INHERITED_FD 65536
 
@@ -181,15 +183,22 @@ become_restart_command(const void *argument)
 
 /* The same command starts a server that is down. */
 static void
-go_back_if_down(const Restart *restart)
+go_back_if_down(const Restart *restart, const char *settings_before)
 {
-	if (!server_is_down() || !undo_configuration())
+	bool has_fallen_back;
+
+	if (!server_is_down())
+		return;
+	has_fallen_back = settings_before != NULL && !equal(settings_before, read_file(AUTO_FILE));
+	if (!undo_configuration() && !has_fallen_back)
 		return;
 	(void) run_sheltered(become_restart_command, restart);
 	fail(EXIT_ERROR,
 		 server_is_down() ? "The former configuration is restored, but the server is still down."
 						  : "It is running again with its former configuration.",
-		 "See the server log, fix the cause, and repeat this command.",
+		 has_fallen_back
+			 ? "See the server log for the cause, and \"paxosctl config show\" for the settings."
+			 : "See the server log, fix the cause, and repeat this command.",
 		 "the server did not start with the new configuration");
 }
 
@@ -199,6 +208,7 @@ restart_step(const void *argument)
 	const Restart *restart = argument;
 	const char *started_query = "SELECT pg_postmaster_start_time()";
 	const char *started = query_value(server.conn, started_query, NO_PARAMETERS);
+	const char *settings = read_file(AUTO_FILE);
 	const char *error;
 
 	PQfinish(server.conn);
@@ -206,7 +216,7 @@ restart_step(const void *argument)
 	hold_interrupts(NULL);
 	if (run_sheltered(become_restart_command, restart) != 0)
 	{
-		go_back_if_down(restart);
+		go_back_if_down(restart, settings);
 		fail(
 			EXIT_RESTART_NEEDED, format("The command was: %s", restart->command),
 			"See the server log, and check paxosctl.conf next to postgresql.conf.  Start the server, "
@@ -215,7 +225,7 @@ restart_step(const void *argument)
 	}
 	if ((error = try_reconnect()) != NULL)
 	{
-		go_back_if_down(restart);
+		go_back_if_down(restart, settings);
 		fail(EXIT_NO_CONNECTION, error, "See the server log.",
 			 "could not connect to the server after its restart");
 	}

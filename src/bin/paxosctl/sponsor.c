@@ -28,9 +28,10 @@
 
 #define NEW_TOKEN_HINT "Run \"paxosctl invite\" on any member for a new token."
 
-static X509 *
-fetch_authority(const Token *token)
+static void
+fetch_authority(Sponsor *sponsor)
 {
+	const Token *token = &sponsor->token;
 	Handshake handshake = shake_hands(token->sponsor);
 
 	if (handshake.chain == NULL)
@@ -38,14 +39,12 @@ fetch_authority(const Token *token)
 			 "Check the network and the firewall.  If that member is down, run \"paxosctl invite\" "
 			 "on another one.",
 			 "could not connect to the member at %s", address_text(token->sponsor));
-	for (int i = 0; i < sk_X509_num(handshake.chain); i++)
-	{
-		if (has_fingerprint(sk_X509_value(handshake.chain, i), &token->authority))
-			return sk_X509_value(handshake.chain, i);
-	}
-	fail(EXIT_BAD_TOKEN, "Its certificate is from another authority.", NEW_TOKEN_HINT,
-		 "the server at %s is not in the cluster that issued the token",
-		 address_text(token->sponsor));
+	sponsor->presented = handshake.chain;
+	sponsor->authority = with_fingerprint(handshake.chain, &token->authority);
+	if (sponsor->authority == NULL)
+		fail(EXIT_BAD_TOKEN, "Its certificate is from another authority.", NEW_TOKEN_HINT,
+			 "the server at %s is not in the cluster that issued the token",
+			 address_text(token->sponsor));
 }
 
 void
@@ -73,7 +72,7 @@ static void
 connect_as_invited(Sponsor *sponsor)
 {
 	const Token *token = &sponsor->token;
-	const char *pem = certificate_pem(sponsor->authority);
+	const char *pem = trusted_pem(sponsor->authority);
 	char *path = format("%s/paxosctl-XXXXXX", getenv("TMPDIR") != NULL ? getenv("TMPDIR") : "/tmp");
 	int fd = mkstemp(path);
 	const char *error = NULL;
@@ -116,10 +115,14 @@ connect_as_node(Sponsor *sponsor)
 	sponsor->as_node = true;
 }
 
-static bool
+bool
 has_authority(const Sponsor *sponsor)
 {
-	return has_fingerprint(read_authority(), &sponsor->token.authority);
+	Authority own = stored_authority();
+
+	return sponsor->presented == NULL ||
+		   (with_fingerprint(own.chain, &sponsor->token.authority) != NULL &&
+			position_of_key(sponsor->presented, own.key) == 1);
 }
 
 static bool
@@ -128,7 +131,7 @@ has_node_certificate(const Sponsor *sponsor)
 	X509 *node = read_certificate(NODE_FILE);
 
 	return has_authority(sponsor) && node != NULL && days_left(node) > 0 &&
-		   X509_verify(node, X509_get0_pubkey(sponsor->authority)) == 1;
+		   is_signed_with(node, stored_authority().key);
 }
 
 void
@@ -136,7 +139,7 @@ meet_sponsor(Sponsor *sponsor)
 {
 	PGresult *terms;
 
-	sponsor->authority = fetch_authority(&sponsor->token);
+	fetch_authority(sponsor);
 	if (has_node_certificate(sponsor))
 		connect_as_node(sponsor);
 	else

@@ -11,7 +11,8 @@
 typedef struct Sponsor
 {
 	Token token;
-	X509 *authority;
+	X509 *authority;         /* the one of the token, which may have been replaced since */
+	Certificates *presented; /* the sponsor's own certificate, and the chain */
 	PGconn *conn;
 	bool as_node; /* the connection is that of a node, not of the invitation */
 
@@ -26,6 +27,9 @@ extern void meet_sponsor(Sponsor *sponsor);
 
 /* Returns the node id, or NULL.  Before connect_as_node(), it knows only those older than the token. */
 extern const char *member_with_conninfo(const Sponsor *sponsor, const char *conninfo);
+
+/* Does this server have the key of the sponsor's current authority?  Without a token, it has. */
+extern bool has_authority(const Sponsor *sponsor);
 
 /* Uses up the token, and stores the cluster's authority on this server. */
 extern void redeem_token(Sponsor *sponsor);

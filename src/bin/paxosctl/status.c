@@ -10,6 +10,7 @@
 
 #include "cluster.h"
 #include "commands.h"
+#include "config/values.h"
 #include "options.h"
 #include "report.h"
 #include "server.h"
@@ -66,6 +67,13 @@ or_else(const char *value, const char *otherwise)
 	return value != NULL ? value : otherwise;
 }
 
+/* NULL if there is none, or if the member cannot be asked. */
+static const char *
+pending_on(const Member *member)
+{
+	return member->conn != NULL ? pending_settings(member->conn, NULL) : NULL;
+}
+
 static const char *
 databases_json(const PGresult *rows)
 {
@@ -95,15 +103,16 @@ add_json(const Cluster *cluster)
 	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
 		append_item(
 			&members, ", ",
-			format("{\"node_id\": %d, \"name\": %s, \"address\": %s, \"self\": %s, \"voter\": %s, "
-				   "\"role\": %s, \"state\": %s, \"lag\": %s, \"server_version\": %s, "
-				   "\"extension_version\": %s, \"alarms\": %s, \"error\": %s}",
-				   m->id, quote_json(m->name), quote_json(m->address_text), json_bool(m->self),
-				   json_bool(m->voter), quote_json(role(m)), quote_json(member_state(m)),
-				   or_else(lag(cluster, m), "null"),
-				   quote_json(field(m->status, 0, "server_version")),
-				   quote_json(field(m->status, 0, "extension_version")),
-				   or_else(alarm_list(m, true), "null"), quote_json(m->error)));
+			format(
+				"{\"node_id\": %d, \"name\": %s, \"address\": %s, \"self\": %s, \"voter\": %s, "
+				"\"role\": %s, \"state\": %s, \"lag\": %s, \"server_version\": %s, "
+				"\"extension_version\": %s, \"alarms\": %s, \"needs_restart\": %s, \"error\": %s}",
+				m->id, quote_json(m->name), quote_json(m->address_text), json_bool(m->self),
+				json_bool(m->voter), quote_json(role(m)), quote_json(member_state(m)),
+				or_else(lag(cluster, m), "null"), quote_json(field(m->status, 0, "server_version")),
+				quote_json(field(m->status, 0, "extension_version")),
+				or_else(alarm_list(m, true), "null"),
+				m->conn != NULL ? json_bool(pending_on(m) != NULL) : "null", quote_json(m->error)));
 
 	result_add("database", quote_json(server.database));
 	result_add("leader", quote_json(cluster->leader != NULL ? cluster->leader->name : NULL));
@@ -206,6 +215,8 @@ print_summary(const Cluster *cluster, ExitCode health)
 		if (m->voter && member_is_up(m) && why_no_vote(m) != NULL)
 			printf("Member \"%s\" does not count, because it is %s.\n", one_line(m->name),
 				   why_no_vote(m));
+		if (pending_on(m) != NULL)
+			printf("Member \"%s\" needs a restart for %s.\n", one_line(m->name), pending_on(m));
 	}
 	if (own_member(cluster) == NULL)
 		printf("This server is not a member, so the list may be out of date.\n");

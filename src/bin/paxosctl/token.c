@@ -4,7 +4,7 @@
  *
  * It is "paxos1_" and the base64url encoding of:
  *
- *		32 bytes	SHA-256 of the authority's certificate
+ *		32 bytes	SHA-256 of the authority's certificate, or of its link (certificate.c)
  *		 8 bytes	the invitation's id
  *		24 bytes	its password
  *		 2 bytes	the sponsor's port, most significant byte first

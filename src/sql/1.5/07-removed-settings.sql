@@ -1,5 +1,6 @@
 -- 07-removed-settings.sql
---    A shared setting that has been removed (src/init.c) counts as reset.  The rest is as in 1.4/60-settings.sql.
+--    A shared setting that has been removed (src/init.c) counts as reset.  One that a failed start has taken back
+--    (config/fallback.c) counts as rejected, and only a new version is tried.  The rest is as in 1.4/60-settings.sql.
 
 -- The previous function has rejected those that this node has fetched since it has the new library.
 UPDATE paxos.setting SET value = NULL, error = NULL
@@ -24,15 +25,19 @@ BEGIN
     ON CONFLICT (name) DO UPDATE SET value = excluded.value, version = excluded.version, error = excluded.error
     WHERE excluded.version > own.version;
     UPDATE paxos.setting SET value = NULL, error = 'not tried yet' WHERE name = ANY (removed) AND value IS NOT NULL;
+    UPDATE paxos.setting SET error = 'the server did not start, and has taken back all changes since its previous start'
+    WHERE error IS NULL AND name IN (SELECT paxos.failed_settings());
 
     -- One value can depend on another, so each success is a reason to try the rest again.
     LOOP
         progress := false;
-        FOR wanted IN SELECT * FROM paxos.setting WHERE error IS NOT NULL ORDER BY version LOOP
+        FOR wanted IN SELECT * FROM paxos.setting
+            WHERE error = 'not tried yet' OR (error IS NOT NULL AND name NOT IN (SELECT paxos.failed_settings())) ORDER BY version
+        LOOP
             BEGIN
                 PERFORM paxos.check_setting(wanted.name, wanted.value);
                 PERFORM paxos.alter_system(wanted.name, wanted.value, only_check => false)
-                WHERE wanted.name = ANY (removed) OR wanted.name IN (SELECT name FROM pg_settings);
+                WHERE wanted.name = ANY (removed) OR wanted.name = 'pg_hba' OR wanted.name IN (SELECT name FROM pg_settings);
                 failure := NULL;
                 progress := true;
                 RAISE LOG 'paxos: adopted the shared setting "%"', wanted.name;

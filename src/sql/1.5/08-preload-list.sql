@@ -1,5 +1,5 @@
 -- 08-preload-list.sql
---    shared_preload_libraries can be a shared setting.  The rest is as in 1.4/60-settings.sql.
+--    shared_preload_libraries and the rules of pg_hba.conf can be shared settings, and every value gets a trial.  The rest is as in 1.4/60-settings.sql.
 
 -- The trial loads the libraries, and peers can call this.  So the list can name only those that are installed.
 CREATE OR REPLACE FUNCTION paxos.check_setting(name text, value text) RETURNS text
@@ -19,6 +19,10 @@ DECLARE
 BEGIN
     IF name IS NULL THEN
         RAISE null_value_not_allowed USING MESSAGE = 'name must not be null';
+    END IF;
+    IF lower(name COLLATE "C") = 'pg_hba' THEN
+        PERFORM paxos.alter_system('pg_hba', value, only_check => true);
+        RETURN 'pg_hba';
     END IF;
     SELECT s.name, s.context, s.source INTO known FROM pg_settings s WHERE lower(s.name COLLATE "C") = lower(check_setting.name COLLATE "C");
     IF NOT FOUND AND value IS NULL THEN
@@ -42,6 +46,9 @@ BEGIN
             DETAIL = 'A node that can lose data does not vote.';
     ELSIF current_setting('allow_alter_system', true) = 'off' THEN
         RAISE feature_not_supported USING MESSAGE = 'allow_alter_system is off on this server';
+    ELSIF name = 'log_filename' AND replace(value, '%%', '') ~ '%[EO]?[Dx]' THEN
+        RAISE invalid_parameter_value USING MESSAGE = 'the server would not start with this configuration',
+            DETAIL = 'In log_filename, %D and %x give a date with slashes.';
     ELSIF strpos(value, chr(10)) > 0 THEN
         RAISE invalid_parameter_value USING MESSAGE = format('the value of parameter "%s" must not contain a newline', name);
     END IF;
@@ -56,6 +63,8 @@ BEGIN
     END IF;
     IF known.context = 'postmaster' THEN
         PERFORM paxos.check_restart(name, value);
+    ELSE
+        PERFORM paxos.try_setting(name, value, 'shared_memory_size');
     END IF;
     RETURN name;
 END

@@ -64,7 +64,7 @@ $n3->held_back(sub {
 join_cluster($n1, invite($n2));
 
 # ---- a removed node rejoins ----
-ctl_ok($n2, [qw(remove node3)], 'remove');
+ctl_ok($n2, [qw(remove node3 --keep-keys)], 'remove');
 $n3->poll_sql('SELECT state FROM paxos.status', 'removed');
 is(ctl_ok($n3, [qw(rejoin --json)], 'rejoin')->{json}{name}, 'node3', 'under its name');
 is(members($n3) . $n3->sql('SELECT count(*) FROM t'), '32', 'with its vote and the data');

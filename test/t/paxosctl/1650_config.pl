@@ -67,6 +67,8 @@ for my $case (
 	[ 'set shared_buffers 7TB', qr/more memory/ ],
 	[ 'set max_worker_processes 4', qr/too low/ ],
 	(map { [ "set $_", qr/"node2" objects.*too low for its replication slots/s ] } 'wal_level replica', 'max_replication_slots 0'),
+	[ 'set max_wal_size 16', qr/would not start.*max_wal_size/s ],
+	[ 'set log_filename pg-%D.log', qr/would not start.*slashes/s ],
 	[ 'set wal_level minimal', qr/would not start.*max_wal_senders/s ],
 	[ 'set max_connections 60', qr/"node3" objects.*too low/s ],
 	[ 'set max_connections 35', qr/"node3" objects.*would not start.*superuser_reserved_connections/s ])

@@ -104,7 +104,7 @@ join_cluster($n4, ctl_ok($n1, [qw(replace node2)], 'replace')->{out}, qw(--name 
 is(voters($n1), thrice('node1,node3,node4'), 'no database has the replaced member');
 $n2->stop;
 
-ctl_ok($n1, [qw(remove node4)], 'remove');
+ctl_ok($n1, [qw(remove node4 --keep-keys)], 'remove');
 is(in_each($n1, 'SELECT count(*) FROM paxos.members'), thrice(2), '... returns when no database has the member');
 $n4->poll_sql('SELECT state FROM paxos.status', 'removed');
 in_each($n1, 'INSERT INTO t DEFAULT VALUES');

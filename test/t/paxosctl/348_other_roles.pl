@@ -90,7 +90,7 @@ like(run_printed($n2, $fix), qr/\ANOTICE: +ALTER SYSTEM .*\nHINT: .*\z/, "... bu
 # ---- another database under the same name ----
 
 psql($n1, 'postgres', 'ALTER DATABASE app SET local_preload_libraries = missing');
-ctl_ok($n1, [qw(remove node2)], 'a setting does not keep paxosctl out');
+ctl_ok($n1, [qw(remove node2 --keep-keys)], 'a setting does not keep paxosctl out');
 my $rejoin;
 PaxosCluster::poll('doctor sees the removal', sub { return ($rejoin) = paxosctl($n2, ['doctor'])->{out} =~ /run: (.*rejoin.*)/ });
 psql($n2, 'postgres', 'DROP DATABASE app (FORCE); CREATE DATABASE app OWNER owner');

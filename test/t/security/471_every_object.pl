@@ -13,7 +13,7 @@ sub decide { my ($what, @names) = @_; $decision{$_} = $what for @names; return; 
 # No EXECUTE but for superusers.
 decide closed => qw(
   lock_invitation undrain paxos_drain paxos_undrain recover_as
-  alter_system check_restart member_settings server_facts share_setting try_setting
+  alter_system check_restart member_settings server_facts share_setting try_setting failed_settings
   barrier create_cluster fail_command leave_cluster rebuild_text recover_from_majority_loss rejoin replicate_database resync transfer_leadership
   paxos_alter_member paxos_create_cluster paxos_demote_member paxos_fail_command paxos_leave_cluster
   paxos_promote_member paxos_rebuild_text paxos_recover_from_majority_loss paxos_rejoin
@@ -29,7 +29,7 @@ decide peers => qw(
   configure deliver_messages describe_roles fetch form_begin form_contents form_identity form_lock form_probe form_reach
   form_record form_unlock forward forward_batches greet hand_over introduce is_instance join_record pre_vote
   prepare readmit sequence_next snapshot_objects snapshot_open snapshot_parts snapshot_read transfer try_statement verified
-  check_setting fetch_settings shared_settings admit await_database check_drop check_rename database_room first_configuration
+  certificates client_rules store_keys check_setting fetch_settings shared_settings admit await_database check_drop check_rename database_room first_configuration
   await_lockers build_index check_storage verify_prepare verify_read);
 
 # Anybody may call these, but with these arguments they need a privilege on something else.
@@ -263,7 +263,7 @@ END $$
 END
 
 is($n->sql("SELECT string_agg(proname, ' ' ORDER BY proname) FROM pg_proc o $members WHERE prosecdef"),
-	'check_drop check_rename check_setting claim_any_invitation claim_invitation close_invitation fetch_settings form_contents redeem_invitation role_definitions shared_settings snapshot_objects snapshot_open snapshot_parts snapshot_read',
+	'certificates check_drop check_rename check_setting claim_any_invitation claim_invitation client_rules close_invitation fetch_settings form_contents redeem_invitation role_definitions shared_settings snapshot_objects snapshot_open snapshot_parts snapshot_read',
 	'no other function is SECURITY DEFINER');
 is($n->sql("SELECT string_agg(proname, ' ' ORDER BY proname) FROM (SELECT proname FROM pg_proc o $members GROUP BY 1 HAVING count(*) > 1) f"),
 	'emit_message paxos_alter_member paxos_cancel_backend paxos_demote_member paxos_kv_cas paxos_kv_put paxos_promote_member paxos_remove_member paxos_terminate_backend paxos_transfer_leadership', 'no other overload has inherited a decision');

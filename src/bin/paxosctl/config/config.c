@@ -14,6 +14,7 @@
 #include "options.h"
 #include "plan.h"
 #include "report.h"
+#include "rules.h"
 #include "server.h"
 #include "table.h"
 #include "values.h"
@@ -131,7 +132,8 @@ change_setting(void)
 {
 	const Cluster *cluster = survey_cluster();
 	const Member *self = own_member(cluster);
-	bool is_known = value != NULL || row_named(shared_settings(server.conn), name) >= 0;
+	bool is_known =
+		value != NULL || is_rules(name) || row_named(shared_settings(server.conn), name) >= 0;
 
 	require_server_files();
 	require_quorum(cluster);
@@ -149,9 +151,14 @@ change_setting(void)
 	if (!is_known)
 		fail(EXIT_ERROR, NULL, NULL, "unrecognized configuration parameter \"%s\"", name);
 
-	plan_add(change_step, cluster, "run ALTER SYSTEM %s %s%s on all members, and reload them",
-			 value != NULL ? "SET" : "RESET", name,
-			 value == NULL || is_secret(name) ? "" : format(" = %s", quote_setting(value)));
+	if (is_rules(name))
+		plan_add(change_step, cluster,
+				 "%s the clients' rules in pg_hba.conf on all members, and reload them",
+				 value != NULL ? "set" : "remove");
+	else
+		plan_add(change_step, cluster, "run ALTER SYSTEM %s %s%s on all members, and reload them",
+				 value != NULL ? "SET" : "RESET", name,
+				 value == NULL || is_secret(name) ? "" : format(" = %s", quote_setting(value)));
 	plan_run();
 
 	result_add("name", quote_json(name));
@@ -198,6 +205,8 @@ adopt_shared_settings(void)
 static const char *
 shown(const char *setting, const char *text)
 {
+	if (text != NULL && name == NULL && is_rules(setting))
+		return "(rules)";
 	return text != NULL && name == NULL && is_secret(setting) ? "(hidden)" : text;
 }
 
@@ -211,13 +220,15 @@ show_setting(const Cluster *cluster, const char *setting, const char *shared, Ta
 	add_cell(table, shown(setting, shared));
 	for (const Member *m = cluster->members; m < cluster->members + cluster->n_members; m++)
 	{
-		const char *text = shown(setting, value_on(m, setting).text);
 		const PGresult *rows = shared_settings(m->conn);
 		int row = row_named(rows, setting);
+		const char *text = shown(setting, value_on(m, setting).text);
 		const char *error = row >= 0 ? shown(setting, field(rows, row, "error")) : NULL;
 		bool needs_restart = m->conn != NULL && pending_settings(m->conn, setting) != NULL;
 
-		add_cell(table, text != NULL ? text : "unknown");
+		if (is_rules(setting) && row >= 0 && error == NULL)
+			text = shown(setting, field(rows, row, "value"));
+		add_cell(table, text != NULL || (is_rules(setting) && rows != NULL) ? text : "unknown");
 		if (error != NULL)
 			append(remarks, "\n%s has not adopted %s: %s", one_line(m->name), setting,
 				   one_line(error));
@@ -242,7 +253,9 @@ show_settings(void)
 	Buffer json = {0};
 	Buffer remarks = {0};
 	int row = name != NULL ? row_named(shared, name) : -1;
-	const char *spelled = row >= 0 ? field(shared, row, "name") : NULL;
+	const char *spelled = row >= 0         ? field(shared, row, "name")
+						  : is_rules(name) ? RULES_SETTING
+										   : NULL;
 
 	add_cell(&table, "NAME");
 	add_cell(&table, "CLUSTER");
@@ -264,6 +277,15 @@ show_settings(void)
 	result_add("settings", format("[%s]", contents(&json)));
 	if (options.json)
 		return;
+	if (is_rules(name))
+	{
+		/* Only what "config set" would take again. */
+		if (row >= 0 && field(shared, row, "value") != NULL)
+			printf("%s\n", field(shared, row, "value"));
+		if (remarks.length > 0)
+			note("%s", trimmed(remarks.data));
+		return;
+	}
 	print_table(&table);
 	if (remarks.length > 0)
 		printf("%s\n", remarks.data);
@@ -304,6 +326,8 @@ command_config(void)
 		value = options.value_file != NULL
 					? read_value_file()
 					: options.operands[1] + starts_with(options.operands[1], " -");
+	if (sets && is_rules(name))
+		value = saved_text((Buffer){format("%s", value), strlen(value)});
 
 	open_cluster_database();
 	if (!server.superuser)

@@ -102,7 +102,7 @@ explain_silence(Address peer, const char *login_error)
 		return (Answer){.obstacle = handshake.error};
 	if (is_of_our_secret(sk_X509_value(handshake.chain, 0)))
 	{
-		if (follow_authority_of(sk_X509_value(handshake.chain, 0)))
+		if (follow_authority_of(handshake.chain))
 			execute(server.conn, "SELECT pg_reload_conf()");
 		else
 			follow_database_of(peer);

@@ -8,7 +8,8 @@
  * Each reading of the file (variables.c) gives a key.  A member keeps the one that it has.  Another node begins with the
  * first, and changes to a later one that a peer has.  It never changes back, so two nodes do not swap theirs.
  *
- * The cluster knows nothing of the secret but the certificates on its volumes, so a new secret needs no majority.  It is
+ * The cluster knows nothing of the secret but the certificates on its volumes.  "rekey" replaces those while it runs, and a new
+ * node then takes the authority's name and chain from a peer.  Stopped nodes need no majority for a new secret.  It is
  * accepted by the id of its authority.  A variable that is left behind then accepts no wrong file later.
  */
 #include <string.h>
@@ -64,6 +65,12 @@ read_secret(void)
 			 MIN_SECRET_LENGTH);
 }
 
+EVP_PKEY *
+key_of_secret(void)
+{
+	return keys[0];
+}
+
 /* Which key has signed it?  -1 if none has. */
 static int
 signer_of(X509 *certificate)
@@ -107,9 +114,20 @@ check_peers_are_stopped(X509 *authority)
 void
 install_secret(void)
 {
-	X509 *authority = read_certificate(AUTHORITY_CERTIFICATE_FILE);
+	Certificates *trusted = parse_certificates(read_file(AUTHORITY_CERTIFICATE_FILE));
+	X509 *authority = sk_X509_value(trusted, 0);
 	int key = read_stage() > STAGE_EXISTING ? signer_of(authority) : 0;
 
+	/* While "rekey" is unfinished, both secrets are right, and neither decides which authority is in use. */
+	for (int i = 0; i < sk_X509_num(trusted); i++)
+	{
+		if (read_stage() > STAGE_EXISTING && read_authority() != NULL &&
+			is_of_our_secret(sk_X509_value(trusted, i)))
+		{
+			issue_node_certificate(container.self->host);
+			return;
+		}
+	}
 	if (key >= 0)
 	{
 		install_key(key);
@@ -128,11 +146,16 @@ install_secret(void)
 }
 
 bool
-follow_authority_of(X509 *certificate)
+follow_authority_of(const Certificates *presented)
 {
-	int key = signer_of(certificate);
+	int key = signer_of(sk_X509_value(presented, 0));
+	bool has_links = sk_X509_num(presented) > 2;
 
-	if (read_stage() > STAGE_EXISTING || key <= signer_of(read_certificate(NODE_FILE)))
+	if (read_stage() > STAGE_EXISTING)
+		return false;
+	if (has_links && sk_X509_num(stored_authority().chain) <= 1)
+		store_authority_of(presented, keys[key]);
+	else if (key <= signer_of(read_certificate(NODE_FILE)))
 		return false;
 	install_key(key);
 	return true;

@@ -7,10 +7,13 @@
 
 #include <stdbool.h>
 
-#include <openssl/x509.h>
+#include "certificate.h"
 
 /* Call it before giving up root. */
 extern void read_secret(void);
+
+/* The key that a new cluster would get from it. */
+extern EVP_PKEY *key_of_secret(void);
 
 /* Gives the data directory the secret's authority, and a new certificate.  Exits if its cluster has another secret. */
 extern void install_secret(void);
@@ -18,6 +21,6 @@ extern void install_secret(void);
 extern bool is_of_our_secret(X509 *certificate);
 
 /* Returns whether this node has changed to the authority of a peer's certificate.  The server must then be reloaded. */
-extern bool follow_authority_of(X509 *certificate);
+extern bool follow_authority_of(const Certificates *presented);
 
 #endif /* PAXOSCTL_SECRET_H */
