@@ -26,13 +26,13 @@
 
 PG_FUNCTION_INFO_V1(paxos_sql_store_keys);
 
-/* Until the session ends, or has an error. */
+/* Only advisory locks end with their session.  The last field sets this one apart from those that SQL can take. */
 static void
 lock_keys(Oid function)
 {
 	LOCKTAG tag;
 
-	SET_LOCKTAG_OBJECT(tag, MyDatabaseId, ProcedureRelationId, function, 1);
+	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, ProcedureRelationId, function, UINT16_MAX);
 	if (LockAcquire(&tag, ExclusiveLock, true, true) == LOCKACQUIRE_NOT_AVAIL)
 		ereport(ERROR, (errcode(ERRCODE_LOCK_NOT_AVAILABLE),
 						errmsg("another paxosctl is replacing the cluster's keys"),

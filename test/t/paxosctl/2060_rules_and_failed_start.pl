@@ -54,7 +54,7 @@ add_lines('', "\nhost app web trust\n", '');
 like(problems($n1), qr/\Anode2: has an error in pg_hba.conf.*line \d+/, 'it finds an error');
 ctl_fails($n1, [ qw(config set pg_hba), $web ], 1, qr/"node2" objects.*pg_hba.conf" is invalid/s, '... with which no rules are set');
 add_lines('', '', '');
-utime undef, time + 60, hba($n2);
+utime time, time + 60, hba($n2);
 is(problems($n1), 'node2: has not been reloaded since its pg_hba.conf was changed', 'and a change that is not in effect');
 utime 1, 1, hba($n2);
 
@@ -134,9 +134,8 @@ pass('after a correction, the other values return');
 
 # ---- archiving ----
 
-healthy();
 $n2->conf("archive_mode = on\narchive_command = 'true'");
-ctl_ok($n2, ['restart'], 'one member archives');
+ctl_ok($n2, [qw(restart --force)], 'one member archives');
 is(join(' ', problems($n1) =~ /^(\w+): does not archive its WAL, but node2 does$/mg), 'node1 node3 node4', 'doctor names the others');
 $n2->sql($_) for q{ALTER SYSTEM SET archive_command = 'false'}, 'SELECT pg_reload_conf()';
 $n2->poll_sql('SELECT failed_count > 0 FROM pg_stat_archiver, pg_create_restore_point($$x$$), pg_switch_wal()');

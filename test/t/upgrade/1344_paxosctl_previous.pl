@@ -3,6 +3,7 @@
 use strict;
 use warnings;
 use File::Basename qw(basename);
+use FindBin;
 use PaxosCtl;
 use Test::More;
 
@@ -93,6 +94,16 @@ for my $n ($n2, $n1, $n3)
 }
 $_->poll_sql('SELECT protocol_version = protocol_speaks FROM paxos.status') for $c->nodes;
 is($n2->sql('SELECT count(*) FROM t'), 9, 'all nodes have written after each step');
+
+# ---- the authority of the previous release ----
+my $keys = "$c->{dir}/keys";
+finish_program(start_program($n1, [ qw(cp -a), $n1->datadir . '/paxosctl', $keys ]));
+ctl_fails($n1, ['rekey'], 1, qr/written in Go.*--force/s, 'the authority allows no intermediate certificates');
+my ($recipe) = slurp("$FindBin::RealBin/../../../docs/operations.md") =~ /^ +(openssl x509 -x509toreq.*)/m;
+is(finish_program(start_program($n1, [ 'sh', '-ec', "cd $keys; $recipe" ]))->{code}, 0, "the manual's command makes a root certificate that does");
+ctl_ok($n1, [qw(rekey --force)], 'it is replaced');
+is(psql($n2, 'app', 'SELECT 1', PGSSLMODE => 'verify-full', PGSSLROOTCERT => "$keys/$_"), 1, "a client verifies the server with $_") for qw(ca.crt root.crt);
+like(try_psql($n2, 'app', '', PGUSER => 'paxos_node', PGSSLMODE => 'require', map { $_ => "$keys/node.pem" } qw(PGSSLCERT PGSSLKEY))->{code}, qr/2/, 'the former keys admit no node');
 
 # ---- the fields that need a problem ----
 $n3->stop;
