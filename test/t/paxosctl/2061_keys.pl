@@ -95,7 +95,7 @@ mkdir $obstacle or die "$obstacle: $!\n";
 ctl_fails($n1, ['rekey'], 1, qr/"node3" could not be replaced/, 'a run fails');
 rmdir $obstacle;
 $n3->restart;
-is(PaxosCluster::poll('doctor', sub { my $out = paxosctl($n3, ['doctor'])->{out}; $out =~ /\A[^\n]*\n[^\n]*rekey[^\n]*\z/ && $out }) =~ /needs new keys: .* has not finished/, 1,
+ok(PaxosCluster::poll('one problem', sub { my $out = paxosctl($n1, ['doctor'])->{out}; $out =~ /\Acluster: needs new keys: .* has not finished\n.*\z/ or die "$out\n" }),
 	'the members still log in to each other, and doctor knows what is left');
 follow_doctor($n2, qr/needs new keys/, 'another run finishes it');
 is(logins($third, $n1, $n2, $n3), 0, '... and ends the former keys');
