@@ -2,12 +2,13 @@
  * main.c
  *	  paxosctl: sets up and administers a cluster.
  *
- * The program is a client of the extension's SQL functions.  Only "run" (container/run.c) stays running.
- * It changes files only on the server where it is run; those of other members, "config" leaves to their nodes.  A command that changes something first looks at the server,
+ * The program is a client of the extension's SQL functions.  Only "run" and "probe --http" stay running.
+ * It changes files only on the server where it is run; those of other members, "config" and "rekey" leave to their nodes.
+ * A command that changes something first looks at the server,
  * then builds a plan of the steps that are still missing (plan.c), and then carries it out.  That is
  * why an interrupted command can be repeated, and why --dry-run is exact.
  *
- * It uses libpq, OpenSSL and POSIX only, so that it does not depend on PostgreSQL's version.
+ * It uses libpq, OpenSSL, libmicrohttpd and POSIX only, so that it does not depend on PostgreSQL's version.
  */
 #include <signal.h>
 

@@ -16,6 +16,7 @@ _paxosctl() {
 		*:--cluster:*) words=$(pg_lsclusters --no-header 2>/dev/null | awk '{ print $1 "/" $2 }') ;;
 		*:*:-*) words=$("$program" "$command" --help | sed -n '/^Options:/,/^$/s/^ *\(-., \)\{0,1\}\(--[a-z-]*\).*/\2/p') ;;
 		2:config:*) words="set reset show" ;;
+		3:set:* | 3:reset:* | 3:show:*) words=pg_hba ;;
 		*:remove:* | *:replace:* | *:transfer:*)
 			# compgen expands its word list, so only plain names are offered.
 			words=$("$program" status --json 2>/dev/null | grep -o '"name": "[A-Za-z0-9_.-]*"' | cut -d '"' -f 4)

@@ -16,6 +16,7 @@
 #include "commands.h"
 #include "configuration.h"
 #include "further.h"
+#include "keys/due.h"
 #include "open.h"
 #include "options.h"
 #include "plan.h"
@@ -67,6 +68,11 @@ check_majority_is_lost(const Cluster *cluster)
 				: "To add a restored or quarantined server to it, run \"paxosctl rejoin\".  To give the "
 				  "cluster up, stop its other servers first.",
 			"the cluster has a quorum");
+
+	/* It would not admit this server, and so would seem lost. */
+	require_current_keys(
+		cluster,
+		"To give the cluster up, stop its servers first.  To read this copy, use \"paxosctl open\".");
 }
 
 /* The survivor that has the most of the root need not have the most of another database. */
@@ -233,4 +239,7 @@ command_recover(void)
 
 	note("This server is a cluster of one node.  To add a server, run \"paxosctl invite\" here.");
 	note("A former member must first run \"paxosctl leave --force\".");
+	if (read_authority() != NULL)
+		note("The lost servers still have valid keys.  When none of them can start again, %s.",
+			 how_to_rekey());
 }

@@ -77,6 +77,7 @@ $db1->sql(q{CREATE ROLE web; CREATE TABLE orders (id serial PRIMARY KEY, item te
 set_up_backups($_) for $db1, $db2;
 
 # ---- db1 is replaced by a server of the same name ----
+my $authority = slurp($db2->datadir . '/paxosctl/ca.crt');
 spew($_, slurp($_) =~ s/^include_dir.*//mgr . "\n") for $db1->datadir . '/postgresql.conf';
 $manual->erase($db1);
 $db2->sql(q{INSERT INTO seat VALUES (1, 'ada')});
@@ -108,7 +109,6 @@ is($db1->sql('TABLE old_seat; SELECT count(*) FROM seat'), "1|ada\n0", 'all node
 is(join(' ', glob "$dir/backup/repo/archive/db2/*/00000002*"), '', 'the copy has archived nothing');
 
 ctl_fails($db2, [qw(recover --accept-loss)], 1, qr/the cluster has a quorum/, 'a cluster that works is not recovered');
-my $authority = slurp($db2->datadir . '/paxosctl/ca.crt');
 $_->kill9 for $db1, $db2;
 $manual->erase($db6);
 
@@ -141,7 +141,7 @@ for my $n ($db4, $db5, $db6)
 	$highest = $id;
 }
 is($db5->sql(q{SELECT string_agg(name, ' ' ORDER BY name) FROM paxos.members WHERE voter}), 'db4 db5 db6', 'the members are the new servers');
-is(slurp($db6->datadir . '/paxosctl/ca.crt'), $authority, 'clients keep their root certificate');
+is(slurp($db6->datadir . '/paxosctl/ca.crt'), $authority, 'the authority is that of the backup');
 $db4->kill9;
 is($db5->sql('DELETE FROM orders WHERE id = 1 RETURNING id'), 1, 'the cluster survives the restored server');
 

@@ -9,7 +9,7 @@ use Test::More;
 my $c = empty_servers(4);
 my ($db1, $db2, $db3, $db4) = $c->nodes;
 my $manual = PaxosPages->new($c, qw(operations monitoring upgrade));
-spew($_, slurp($_) . "\nlocal all postgres trust\n") for $db3->datadir . '/pg_hba.conf';    # for pg_upgrade
+spew($_, slurp($_) . "\nlocal all postgres trust\n") for map { $_->datadir . '/pg_hba.conf' } $c->nodes;    # for pg_upgrade
 $manual->install;
 $db1->sql(q{CREATE SCHEMA shop AUTHORIZATION web; CREATE TYPE shop.state AS ENUM ('open');
 	CREATE TABLE shop.orders (id serial PRIMARY KEY, state shop.state DEFAULT 'open'); CREATE VIEW shop.report AS TABLE shop.orders});
@@ -47,7 +47,7 @@ is($migration->answer, '', 'which goes on once that has been ended');
 $_->close for $blocker, $migration;
 
 # ---- routine ----
-$manual->run($_) for 'paxosctl renew', 'paxos_truncate_log', 'paxosctl config', 'paxosctl transfer';
+$manual->run($_) for 'paxosctl renew', 'paxos_truncate_log', 'config set work_mem', 'config set pg_hba', 'paxosctl rekey', 'paxosctl transfer';
 is($db3->sql('SELECT role FROM paxos.status'), 'leader', 'db3 leads');
 $manual->run($_) for 'paxosctl restart', "paxosctl drain\npaxosctl undrain", 'VACUUM FULL';
 is_member($db3, 'restarted');

@@ -73,6 +73,7 @@ like(shell("openssl x509 -noout -checkend 8000000 -in '" . $n2->datadir . "/paxo
 
 is($n4->sql('SELECT state FROM paxos.status'), 'removed', 'the removed server has heard of it');
 ctl_fails($n4, [$_], $_ eq 'doctor' ? 5 : 1, qr/has replaced the keys.*leave --force/s, "$_ tells it what to do") for qw(rejoin doctor);
+ctl_fails($n4, [qw(recover --accept-loss)], 1, qr/has replaced the keys/, 'it does not take the cluster for lost');
 ctl_ok($n4, ['leave'], 'it can leave');
 $n4->stop;
 
