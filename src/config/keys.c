@@ -17,6 +17,7 @@
 #include "utils/acl.h"
 #include "utils/builtins.h"
 
+#include "base/error.h"
 #include "base/own_objects.h"
 #include "base/require.h"
 #include "base/sql_function.h"

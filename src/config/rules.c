@@ -21,6 +21,7 @@
 
 #include "acceptor/configuration.h"
 #include "base/clusters.h"
+#include "base/error.h"
 #include "config/files.h"
 #include "config/rules.h"
 #include "ddl/deparse/query.h"
@@ -90,9 +91,9 @@ check_own_file(void)
 	List *faults = paxos_ddl_texts(own_file_query, 0, NULL, NULL, NULL);
 
 	if (faults != NIL)
-		ereport(ERROR,
-				(errcode(ERRCODE_CONFIG_FILE_ERROR), errmsg("file \"%s\" is invalid", HbaFileName),
-				 errdetail_internal("%s", (const char *) linitial(faults))));
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("file \"%s\" is invalid", HbaFileName),
+						errdetail_internal("%s", (const char *) linitial(faults))));
 }
 
 static const char *
@@ -111,7 +112,7 @@ without_rules(char *text)
 	if (begin == NULL && end == NULL)
 		return text;
 	if (begin == NULL || end == NULL)
-		ereport(ERROR, (errcode(ERRCODE_CONFIG_FILE_ERROR),
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 						errmsg("file \"%s\" lacks the line '%s'", HbaFileName,
 							   begin == NULL ? BEGIN_OF_RULES : END_OF_RULES)));
 	return psprintf("%.*s%s", (int) (begin - text), text, after_line(end));
