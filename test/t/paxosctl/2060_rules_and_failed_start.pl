@@ -68,6 +68,7 @@ for my $case (
 {
 	ctl_fails($n1, [ qw(config set pg_hba), "host app a all md5\n$case->[0]" ], 1, $case->[1], $case->[0]);
 }
+ctl_fails($n1, [qw(config set pg_hba --value-file /dev/null)], 2, qr/no rules were given/, 'an empty file');
 chmod 0440, hba($n3);
 ctl_fails($n1, [ qw(config set pg_hba), $web ], 1, qr/"node3" objects.*could not write/s, 'a file that is read-only');
 chmod 0640, hba($n3);

@@ -328,6 +328,10 @@ command_config(void)
 					: options.operands[1] + starts_with(options.operands[1], " -");
 	if (sets && is_rules(name))
 		value = saved_text((Buffer){format("%s", value), strlen(value)});
+	if (sets && is_rules(name) && (value == NULL || trimmed(value)[0] == '\0'))
+		fail(EXIT_USAGE, NULL,
+			 "To remove the shared rules, use \"config reset " RULES_SETTING "\".",
+			 "no rules were given");
 
 	open_cluster_database();
 	if (!server.superuser)
