@@ -416,14 +416,19 @@ typedef struct Asked
 	char *lack;
 } Asked;
 
-/* The one value that it answers; NULL: null, or no answer. */
+/*
+ * The one value that it answers; NULL: null, or no answer.  '*closed' says whether the member has ended the connection, which libpq
+ * does not know yet when it returns the last message.
+ */
 static char *
-value_from(PaxosConn *conn, const PaxosMember *m)
+value_from(PaxosConn *conn, const PaxosMember *m, bool *closed)
 {
 	char *error = NULL;
 	char *value = NULL;
 	PGresult *result = paxos_conn_result(conn, &error);
+	const char *severity = PQresultErrorField(result, PG_DIAG_SEVERITY_NONLOCALIZED);
 
+	*closed = result == NULL || (severity != NULL && strcmp(severity, "ERROR") != 0);
 	if (result != NULL && PQresultStatus(result) == PGRES_TUPLES_OK && PQntuples(result) == 1)
 	{
 		if (!PQgetisnull(result, 0, 0))
@@ -510,6 +515,7 @@ go_on(Asked *asked, PaxosConn *conn, const Question *q)
 	const PaxosMember *m = asked->member;
 	char *error = NULL;
 	char *value;
+	bool closed;
 
 	switch (asked->step++)
 	{
@@ -521,15 +527,15 @@ go_on(Asked *asked, PaxosConn *conn, const Question *q)
 				return conn;
 			break;
 		case CATCHING_UP:
-			value = value_from(conn, m);
+			value = value_from(conn, m, &closed);
 			if (value == NULL)
 				break;
 			asked->behind = strcmp(value, "t") != 0;
 			return conn;
 		case ANSWERING:
-			value = value_from(conn, m);
+			value = value_from(conn, m, &closed);
 			asked->lack = asked->behind ? NULL : value;
-			if (paxos_conn_libpq(conn) == NULL)
+			if (closed)
 				break;
 			paxos_check_connection_keep(m->node, conn, asked->behind ? 0 : asked->applied);
 			return NULL;

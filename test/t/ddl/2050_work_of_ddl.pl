@@ -31,6 +31,16 @@ my $calls = sub { "(SELECT calls FROM pg_stat_user_functions WHERE funcname = '$
 $other->poll_sql('SELECT ' . $calls->('try_statement') . ' >= 100', 't', 30);
 cmp_ok($other->sql('SELECT ' . $calls->('caught_up')), '<', 170, 'a member that has caught up is not asked to do so again');
 
+# The member has confirmed the slot on a connection that ends before the next question.
+$other->sql('SET paxos.ddl = tables; CREATE FUNCTION taken() RETURNS int RETURN 2');
+my $session = $node->session;
+$session->query('BEGIN; CREATE FUNCTION free() RETURNS int RETURN 1');
+$other->sql(q{SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity WHERE application_name = 'paxos_ext check'});
+like($session->query('CREATE FUNCTION taken() RETURNS int RETURN 1'), qr/local function public.taken\(\) blocks replication/,
+	'a member that has closed the connection is asked on a new one');
+$session->query('ROLLBACK');
+$session->close;
+
 for my $sql (@statements)
 {
 	cmp_ok($few{$sql}, '>', 0, "$sql searches the replicated objects");
