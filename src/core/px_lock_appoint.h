@@ -41,6 +41,7 @@ typedef enum px_lock_message_kind
 	PX_LOCK_MSG_CALL, /* on the sender's own connection, to show that this works; lock.id: its time */
 	PX_LOCK_MSG_RATING, /* before an APPOINT or EXCLUDE: node lock.owner has the grade 'count' */
 	PX_LOCK_MSG_RECALL, /* manager to the node of a kept lock */
+	PX_LOCK_MSG_ENDING, /* to the manager: the locks of lock.owner get or lose that one of lock.flags */
 	PX_LOCK_MSG_KINDS
 } px_lock_message_kind;
 

@@ -319,21 +319,32 @@ answer(px_locks *l, const px_lock *lock)
  * A request that must not wait is blocked.  But the blocker may have ended, with its release still on the way,
  * and its client may know that.  So the request is refused only if all earlier messages of a blocker's node
  * have arrived.  Otherwise that node is probed, and the request keeps the probe's number in its slot.
+ *
+ * It does wait for blockers that are ending, and is decided anew when they have gone.
  */
 static void
 refuse_or_probe(px_locks *l, px_lock_ref ref, px_node probed)
 {
 	px_lock *request = px_lock_at(&l->table, ref);
 	px_node unsure = 0;
+	bool waits = false;
 
 	for (px_lock_ref r = 0; (r = px_lock_next_blocker(&l->table, ref, r)) != 0;)
 	{
+		waits = px_lock_is_ending(px_lock_at(&l->table, r));
+		if (waits)
+			continue;
 		unsure = px_lock_at(&l->table, r)->node;
 		if (unsure == l->self || unsure == request->node || unsure == probed)
 		{
 			unsure = 0;
 			break;
 		}
+	}
+	if (unsure == 0 && waits)
+	{
+		request->slot = 0;
+		return;
 	}
 	if (unsure == 0)
 	{
@@ -346,7 +357,10 @@ refuse_or_probe(px_locks *l, px_lock_ref ref, px_node probed)
 	act(l, PX_LOCK_REPLY, unsure, PX_LOCK_MSG_PROBE, request);
 }
 
-/* The answer counts all marks, also those for which there is no room.  The node can thus tell if it lacks one. */
+/*
+ * Awaited rows are marked, too, or the node's transactions could pass one among themselves for ever.  The answer counts all marks,
+ * also those for which there is no room.  The node can thus tell if it lacks one.
+ */
 static void
 answer_with_marks(px_locks *l, const px_lock *implicit)
 {
@@ -357,7 +371,7 @@ answer_with_marks(px_locks *l, const px_lock *implicit)
 	{
 		const px_lock *row = px_lock_at(&l->table, r);
 
-		if (row->scope != PX_LOCK_ROW || !px_lock_is_taken(&l->table, r) ||
+		if (row->scope != PX_LOCK_ROW || row->state > PX_LOCK_GRANTED ||
 			!px_lock_blocks(implicit, row))
 			continue;
 		n++;
@@ -606,6 +620,24 @@ remove_locks(px_locks *l, px_node node, uint32_t owner, uint64_t from_id, px_slo
 	return n;
 }
 
+/* Returns whether the manager knows one of the owner's locks. */
+static bool
+set_ending(px_locks *l, px_node node, uint32_t owner, uint8_t flag)
+{
+	bool known = false;
+
+	for (px_lock_ref r = 0; (r = px_lock_next_of_owner(&l->table, node, owner, r)) != 0;)
+	{
+		px_lock *lock = px_lock_at(&l->table, r);
+
+		lock->flags = (uint8_t) ((lock->flags & ~PX_LOCK_ENDING) | flag);
+		known |= (lock->flags & PX_LOCK_PRIVATE) == 0;
+	}
+	if (flag == 0)
+		decide_all(l);
+	return known;
+}
+
 /* A node has granted itself this row.  An inquiry that has crossed the report is void, and its request must wait. */
 static void
 take_reported_row(px_locks *l, const px_lock *row)
@@ -683,6 +715,8 @@ serve(px_locks *l, px_node from, const px_lock_message *m)
 		take_probe(l, from, &m->lock);
 	else if (m->kind == PX_LOCK_MSG_INQUIRED)
 		take_inquired(l, &m->lock);
+	else if (m->kind == PX_LOCK_MSG_ENDING)
+		(void) set_ending(l, from, m->lock.owner, m->lock.flags & PX_LOCK_ENDING);
 	else
 		(void) remove_locks(l, from, m->lock.owner, m->lock.id, m->lock.slot);
 }
@@ -1353,6 +1387,15 @@ px_locks_state(px_locks *l, uint32_t owner, uint64_t from_id, px_slot *slot)
 		*slot = px_max64(*slot, lock->slot);
 	}
 	return state;
+}
+
+void
+px_locks_ending(px_locks *l, uint32_t owner, bool ending)
+{
+	px_lock all = {.owner = owner, .flags = ending ? PX_LOCK_ENDING : 0};
+
+	if (set_ending(l, l->self, owner, all.flags))
+		tell_manager(l, PX_LOCK_MSG_ENDING, &all);
 }
 
 void

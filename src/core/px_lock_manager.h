@@ -57,6 +57,12 @@ extern px_lock_state px_locks_state(px_locks *l, uint32_t owner, uint64_t from_i
 /* Releases or withdraws them.  'committed' is a slot by which the transaction has committed, or 0. */
 extern void px_locks_release(px_locks *l, uint32_t owner, uint64_t from_id, px_slot committed);
 
+/*
+ * Others may learn that the owner has ended before it releases its locks; or this no longer holds.  Meanwhile these refuse no
+ * request.  Managers before version 7 do not understand that.
+ */
+extern void px_locks_ending(px_locks *l, uint32_t owner, bool ending);
+
 /* Would that request have to wait for the answer of another node? */
 extern bool px_locks_needs_message(px_locks *l, const px_lock *request);
 

@@ -36,6 +36,7 @@ typedef enum px_lock_scope
 #define PX_LOCK_KEEP_TABLE 0x20 /* likewise */
 #define PX_LOCK_PRIVATE 0x40    /* granted under a kept lock, and unknown to the manager */
 #define PX_LOCK_RECALLED 0x80   /* the manager has asked for this kept lock back */
+#define PX_LOCK_ENDING 0x80     /* of any other lock: px_locks_ending() */
 
 /* Owners from this number on are no processes.  Each has one lock that its node keeps. */
 #define PX_LOCK_KEEPER UINT32_C(0x80000000)
@@ -74,6 +75,12 @@ static inline bool
 px_lock_is_kept(const px_lock *lock)
 {
 	return lock->owner >= PX_LOCK_KEEPER;
+}
+
+static inline bool
+px_lock_is_ending(const px_lock *lock)
+{
+	return !px_lock_is_kept(lock) && (lock->flags & PX_LOCK_ENDING) != 0;
 }
 
 static inline bool

@@ -85,7 +85,10 @@ const PaxosSetFeature paxos_set_features[] = {
 	 .apply_rows = paxos_large_objects_apply},
 
 	/* the release of advisory locks: last, when it is known whether the set has parts */
-	{.put = paxos_advisory_put_releases, .turn_begins = paxos_advisory_turn_begins},
+	{.put = paxos_advisory_put_releases,
+	 .check = paxos_advisory_before_submit,
+	 .after_failure = paxos_advisory_after_failure,
+	 .turn_begins = paxos_advisory_turn_begins},
 };
 
 const PaxosSetFeature *const paxos_set_features_end =

@@ -70,6 +70,7 @@
 #include "leases/lock_request.h"
 #include "leases/release_in_set.h"
 #include "leases/session.h"
+#include "row_locks/manager.h"
 #include "session/wait.h"
 #include "tables/table.h"
 #include "writeset/repeat.h"
@@ -263,6 +264,22 @@ paxos_advisory_put_releases(PaxosPartRows *rows)
 		places[n++] = &taken[i].place;
 	}
 	set_releases = n > 0 && paxos_release_in_set(rows, places, n);
+}
+
+/* The next holder can be on a node that applies the set sooner.  NOWAIT and SKIP LOCKED must not find these rows locked there. */
+void
+paxos_advisory_before_submit(void)
+{
+	if (set_releases)
+		paxos_lock_manager_ending(true);
+}
+
+/* The transaction may now wait for a prepared one. */
+void
+paxos_advisory_after_failure(void)
+{
+	if (set_releases)
+		paxos_lock_manager_ending(false);
 }
 
 void

@@ -42,6 +42,8 @@ extern void paxos_advisory_install(void);
 
 /* Lets the write set release the locks that end with its transaction; and: this transaction's set must not. */
 extern void paxos_advisory_put_releases(struct PaxosPartRows *rows);
+extern void paxos_advisory_before_submit(void);
+extern void paxos_advisory_after_failure(void);
 extern void paxos_advisory_turn_begins(void);
 extern void paxos_advisory_hold_past_set(void);
 

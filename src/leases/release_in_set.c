@@ -22,12 +22,14 @@
 #include "base/version.h"
 #include "leases/keyed_op.h"
 #include "leases/release_in_set.h"
+#include "table_locks/table_lock.h"
 #include "tables/recorded.h"
 #include "tables/row_key.h"
 #include "tables/table.h"
 #include "writeset/lease_keys.h"
 #include "writeset/sent.h"
 
+/* Table locks on other nodes are released only after the commit, so the next holder would still find them. */
 static bool
 can_release(const PaxosPartRows *rows)
 {
@@ -39,8 +41,8 @@ can_release(const PaxosPartRows *rows)
 			return false;
 	}
 	return paxos_sent.n == 0 && !paxos_sent.heavy && !PaxosSetDefines(set) &&
-		   set->n_tables < PAXOS_NO_TABLE && rows->bytes <= PAXOS_PART_BYTES / 2 &&
-		   paxos_version_in_use() >= PAXOS_VERSION_1_5;
+		   !paxos_holds_locks_everywhere() && set->n_tables < PAXOS_NO_TABLE &&
+		   rows->bytes <= PAXOS_PART_BYTES / 2 && paxos_version_in_use() >= PAXOS_VERSION_1_5;
 }
 
 /* The table will be the next one of the set. */

@@ -242,6 +242,17 @@ paxos_lock_manager_release_unawaited(uint64 first_id, px_slot committed)
 	release_as((uint32) MyProcPid + UNAWAITED, first_id, committed);
 }
 
+void
+paxos_lock_manager_ending(bool ending)
+{
+	px_locks *l = enter();
+
+	if (l == NULL)
+		return;
+	px_locks_ending(l, (uint32) MyProcPid, ending);
+	leave(l);
+}
+
 bool
 paxos_lock_manager_is_here(void)
 {

@@ -30,6 +30,9 @@ extern void paxos_lock_manager_release(uint64 first_id, px_slot committed);
 extern uint64 paxos_lock_manager_request_unawaited(const px_lock *locks, int n);
 extern void paxos_lock_manager_release_unawaited(uint64 first_id, px_slot committed);
 
+/* As px_locks_ending(), for this process. */
+extern void paxos_lock_manager_ending(bool ending);
+
 /* Does this node grant the locks?  The answer can be outdated. */
 extern bool paxos_lock_manager_is_here(void);
 

@@ -438,7 +438,7 @@ paxos_writeset_rows_so_far(PaxosCapture *set, const List *rewritten, PaxosWriteS
 
 /* All that others do to it meanwhile makes the set lose, and the other way round. */
 static void
-take_table(PaxosWriteSet *w, int64 table_id)
+take_table(PaxosWriteSet *w, int64 table_id, uint16 hold)
 {
 	int i = 0;
 
@@ -452,7 +452,7 @@ take_table(PaxosWriteSet *w, int64 table_id)
 		w->tables = repalloc(w->tables, sizeof(PaxosSetTable) * (w->n_tables + 1));
 		w->tables[w->n_tables++] = (PaxosSetTable){table_id, 0};
 	}
-	w->tables[i].hold |= PAXOS_TABLE_EXCLUSIVE | PAXOS_TABLE_MANY;
+	w->tables[i].hold |= hold | PAXOS_TABLE_MANY;
 }
 
 /* Some steps in a part of their own.  The window knows their tables by the set. */
@@ -468,10 +468,15 @@ send_steps(Sending *s, PaxosSetStep *steps, int n)
 	{
 		uint64 *keys = palloc(sizeof(uint64) * (2 * steps[i].ddl.n_tables + 1));
 
+		for (int j = 0; j < steps[i].rows.n_tables; j++)
+		{
+			if ((steps[i].rows.tables[j].hold & PAXOS_TABLE_TRUNCATED) != 0)
+				take_table(&s->rows.body, steps[i].rows.tables[j].table_id, PAXOS_TABLE_CHANGED);
+		}
 		if (paxos_window_keys_of_ddl(&steps[i].ddl, keys) == keys)
 			continue;
 		for (int j = 0; j < steps[i].ddl.n_tables; j++)
-			take_table(&s->rows.body, steps[i].ddl.table_ids[j]);
+			take_table(&s->rows.body, steps[i].ddl.table_ids[j], PAXOS_TABLE_EXCLUSIVE);
 	}
 }
 

@@ -774,7 +774,12 @@ run_client(px_node n, Client *c)
 			await(n, c);
 			break;
 		case COMMITTING:
-			if (connected(n, world.leader))
+			if (world.tables_ahead && one_in(2))
+			{
+				px_locks_ending(world.nodes[n].locks, owner_of(n, c), !one_in(4));
+				flush(n);
+			}
+			else if (connected(n, world.leader))
 				commit(n, c);
 			break;
 		case APPLYING:

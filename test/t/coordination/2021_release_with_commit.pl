@@ -3,6 +3,7 @@
 # Fails without each of these:
 #	the set deletes the places ("an entry for each lock"), and wakes the next holder (paxos_locks_freed_by_set) ("woken")
 #	a lock that the session holds, too, stays (outlasts_set)
+#	a request that must not wait does so for a holder that is ending (px_locks_ending) ("finds its rows free")
 use strict;
 use warnings;
 use PaxosCluster;
@@ -15,6 +16,10 @@ $n1->sql(<<'SQL');
 SELECT paxos_replicate_database();
 CREATE TABLE result (job int);
 CREATE TABLE turn (n int);
+CREATE TABLE counter (id int PRIMARY KEY, n int);
+INSERT INTO counter VALUES (1, 0);
+CREATE FUNCTION count_up() RETURNS bool LANGUAGE plpgsql AS
+	'BEGIN PERFORM pg_advisory_xact_lock(2); PERFORM FROM counter FOR UPDATE NOWAIT; UPDATE counter SET n = n + 1; RETURN true; END';
 CREATE FUNCTION run(job int) RETURNS void LANGUAGE sql AS 'SELECT pg_advisory_xact_lock(job); INSERT INTO result VALUES (job)';
 CREATE FUNCTION take_turn() RETURNS bool LANGUAGE plpgsql AS
 	'BEGIN PERFORM pg_advisory_xact_lock(1); INSERT INTO turn SELECT count(*) FROM turn; RETURN true; END';
@@ -70,6 +75,11 @@ my $load = $c->start_load(max => 15, clients => 2, statement => 'SELECT take_tur
 PaxosCluster::poll('the clients end', sub { @{ $c->load_records($load) } == 90 });
 is(join('', map { $_->[2] } @{ $c->finish_load($load) }), 'A' x 90, 'jobs of all nodes succeed');
 is($n1->sql('SELECT count(DISTINCT n) FROM turn'), 90, 'and each sees the rows of all before it');
+
+# Another node can apply the release before the origin has committed.
+$load = $c->start_load(max => 50, clients => 2, statement => 'SELECT count_up() AND $1::int + $2::int IS NOT NULL');
+PaxosCluster::poll('the clients end', sub { @{ $c->load_records($load) } == 300 });
+is(join(' ', map { $_->[5] } grep { $_->[2] ne 'A' } @{ $c->finish_load($load) }), '', 'the next holder finds its rows free');
 
 my $since = $n1->sql(q{SELECT paxos_record_changes('paxos.lock', '1 day')});
 $mine->query('SELECT run(11)');

@@ -6,6 +6,8 @@
 #	a batch of read_ahead.c does not give the tables back ("two kinds of children")
 #	rows that another node keeps are recalled together (recall_many_rows) ("has kept")
 #	an emptied table needs no locks on values (want_values), and no keys (has_only_own_rows) ("emptied")
+#	a table is kept ahead with marks for the rows that others wait for (answer_with_marks) ("overtake")
+#	a TRUNCATE in a part counts as a change of the whole table (send_steps) ("has read")
 use strict;
 use warnings;
 use PaxosCluster;
@@ -106,6 +108,14 @@ my $with_keys = log_bytes('SELECT');
 cmp_ok(log_bytes('TRUNCATE archive'), '<', $with_keys - 6000, 'the rows of an emptied table have no keys');
 cmp_ok(log_bytes('DROP TABLE archive; CREATE TABLE archive (id int PRIMARY KEY)'), '<', $with_keys - 6000, 'nor do those of a new one');
 
+# The savepoint releases the reader's lock.  The rows are too many to be a step of the set itself.
+my $reader = $on{ $c->node(2) };
+$c->node(1)->sql('CREATE TABLE loaded (id int PRIMARY KEY, body text)');
+$reader->query('BEGIN ISOLATION LEVEL SERIALIZABLE; SAVEPOINT s; SELECT FROM loaded WHERE id = 1; ROLLBACK TO s');
+$c->node(1)->sql(q{BEGIN; TRUNCATE loaded; INSERT INTO loaded SELECT i, repeat('x', 1000) FROM generate_series(1, 350) i;
+	CREATE TABLE later (id int); COMMIT});
+like($reader->query('INSERT INTO archive VALUES (0)') . $reader->end, qr/40001/, 'such a row conflicts with a transaction that has read its key');
+
 # The rows that are locked are those that PostgreSQL would have locked.
 my $FREE = 'SELECT count(*), min(id) FROM (SELECT id FROM job WHERE id BETWEEN 1001 AND 1100 FOR UPDATE SKIP LOCKED) t';
 my ($mine, $theirs, $managers) = sessions();
@@ -127,6 +137,15 @@ is($mine->answer, "10\n20\n0", 'the cursor waits for a holder, and gets the newe
 blocks($theirs, 'UPDATE job SET n = n + 1 WHERE id = 2052 RETURNING n');
 $mine->query('UPDATE job SET n = 30 WHERE CURRENT OF k');
 is($mine->end . $theirs->answer, 31, 'the next holder sees its change');
+
+($mine, $theirs) = sessions();
+my $later = session_on($mine->{on});
+$mine->query('BEGIN; SELECT FROM job WHERE id = 2500 FOR UPDATE');
+blocks($theirs, 'BEGIN; UPDATE job SET n = 7 WHERE id = 2500; COMMIT');
+$later->query('BEGIN; SELECT FROM job WHERE id BETWEEN 2501 AND 2530 FOR UPDATE');
+blocks($later, 'SELECT n FROM job WHERE id = 2500 FOR UPDATE');
+$mine->end;
+is($later->answer . $later->end . $theirs->answer, 7, 'batches of the holder\'s node do not overtake a waiter');
 
 ($mine, $theirs) = sessions();
 cycle(
