@@ -15,7 +15,7 @@ The clients of advisory.c run beside it, for transaction blocks and locks of the
 =item * A batch locks a range of rows one by one, increments them, and records the range.
 
 =item * A plain server, which suffers no faults, publishes transactions of two consecutive numbers.  The subscriber's table has
-no key, and stores with each number the highest one before it.
+no key.  It has no trigger or function either, which would prevent groups.  So each turn records the numbers that it sees.
 
 =back
 
@@ -31,12 +31,10 @@ use FindBin;
 
 my $SETUP = <<'SQL';
 SELECT paxos_replicate_database();
-CREATE TABLE torture_event (n int, after int);
+CREATE TABLE torture_event (n int);
 CREATE INDEX ON torture_event (n);
-CREATE FUNCTION last_event() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN (SELECT coalesce(max(n), 0) FROM public.torture_event); END';
-ALTER TABLE torture_event ALTER after SET DEFAULT last_event();
 
-CREATE TABLE torture_turn (id bigint PRIMARY KEY, lock int, n int, events int);
+CREATE TABLE torture_turn (id bigint PRIMARY KEY, lock int, n int, events int, last_event int);
 CREATE INDEX ON torture_turn (lock, n);
 CREATE FUNCTION take_turn(job bigint) RETURNS bool LANGUAGE plpgsql AS $$
 DECLARE
@@ -44,7 +42,8 @@ DECLARE
 BEGIN
 	PERFORM pg_sleep(0.02);
 	PERFORM pg_advisory_xact_lock(mine);
-	INSERT INTO torture_turn SELECT job, mine, coalesce(max(n), 0) + 1, last_event() FROM torture_turn WHERE lock = mine;
+	INSERT INTO torture_turn SELECT job, mine, (SELECT coalesce(max(n), 0) + 1 FROM torture_turn WHERE lock = mine), count(*), coalesce(max(n), 0)
+		FROM torture_event;
 	RETURN true;
 END $$;
 
@@ -84,7 +83,8 @@ my %RULES = (
 	  'SELECT count(*) FROM (SELECT n, row_number() OVER (PARTITION BY lock ORDER BY n) AS due FROM torture_turn) t WHERE n <> due',
 	'each row counts its batches' =>
 	  'SELECT count(*) FROM torture_stock s WHERE n <> (SELECT count(*) FROM torture_batch WHERE s.id BETWEEN first AND last)',
-	'each published row has arrived once, and in its order' => 'SELECT count(*) FROM torture_event WHERE after <> n - 1',
+	'each published row has arrived once' => 'SELECT count(*) + max(n) - 2 * count(DISTINCT n) FROM torture_event',
+	'each turn has seen the published rows up to some point' => 'SELECT count(*) FROM torture_turn WHERE events <> last_event',
 	'no turn has seen half of a published transaction' => 'SELECT count(*) FROM torture_turn WHERE events % 2 = 1');
 
 sub files { my ($self) = @_; return "$self->{dir}/jobs" }
@@ -159,7 +159,7 @@ sub check
 	my $first = $self->{cluster}->node(1);
 	my @wrong;
 
-	eval { $first->poll_sql('SELECT last_event()', $published); 1 } or push @wrong, "the subscription has not caught up: $@";
+	eval { $first->poll_sql('SELECT max(n) FROM torture_event', $published); 1 } or push @wrong, "the subscription has not caught up: $@";
 	push @wrong, map { $self->check_rows($_, $self->{attempts}{$_}) } sort keys %JOBS;
 	for my $node ($self->served)
 	{
