@@ -64,6 +64,7 @@ for ('SELECT pg_advisory_lock(7); SELECT run(7)', 'SELECT run(7); SELECT pg_advi
 for (
 	[ 'an upgrade', 'SELECT pg_advisory_xact_lock_shared(9); SAVEPOINT s; SELECT run(9); ROLLBACK TO s; SELECT run(10)' ],
 	[ 'DDL', 'SELECT run(9); CREATE TABLE made (id int)' ],
+	[ 'a table lock', 'LOCK TABLE result; SELECT run(9)' ],
 	[ 'a large set', 'SELECT run(9); INSERT INTO result SELECT -1000 FROM generate_series(1, 30000)' ],
 	[ 'many locks', 'SELECT run(i) FROM generate_series(1, 40) i' ])
 {

@@ -112,8 +112,8 @@ cmp_ok(log_bytes('DROP TABLE archive; CREATE TABLE archive (id int PRIMARY KEY)'
 my $reader = $on{ $c->node(2) };
 $c->node(1)->sql('CREATE TABLE loaded (id int PRIMARY KEY, body text)');
 $reader->query('BEGIN ISOLATION LEVEL SERIALIZABLE; SAVEPOINT s; SELECT FROM loaded WHERE id = 1; ROLLBACK TO s');
-$c->node(1)->sql(q{BEGIN; TRUNCATE loaded; INSERT INTO loaded SELECT i, repeat('x', 1000) FROM generate_series(1, 350) i;
-	CREATE TABLE later (id int); COMMIT});
+$c->node(1)->sql(q{BEGIN; CREATE TABLE scratch (id int); TRUNCATE loaded, split, note, scratch;
+	INSERT INTO loaded SELECT i, repeat('x', 1000) FROM generate_series(1, 350) i; DROP TABLE note; COMMIT});
 like($reader->query('INSERT INTO archive VALUES (0)') . $reader->end, qr/40001/, 'such a row conflicts with a transaction that has read its key');
 
 # The rows that are locked are those that PostgreSQL would have locked.
