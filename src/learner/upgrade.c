@@ -7,7 +7,7 @@
  * The script of 1.4 stays, which keeps a downgrade possible, until the log needs a table that it lacks.
  *
  * Versions 1.2 and 1.3 can also have left nodes different, and only the administrator knows which node is right.  Each node
- * looks at its own catalogs for what may be affected, and an alarm asks for the step (docs/upgrade.md).
+ * looks at its own catalogs for what may be affected, and an alarm asks for the step (docs/releases.md).
  *
  * No state.
  */

@@ -93,7 +93,7 @@ for my $server (@servers)
 	write_on_all("when $server is upgraded");
 }
 await($_, 'SELECT protocol_version = 7 FROM paxos.status') for @servers;
-for my $block (PaxosManual::blocks("$docs/releases.md"))
+for my $block (PaxosManual::sections("$docs/releases.md", '1.2'))
 {
 	is($_, '', 'nothing is to be done, and there is no alarm') for carry_out($block);
 }
