@@ -104,12 +104,33 @@ advance(PaxosQuestion *question, PaxosConn *conn, Step *step, int timeout_ms)
 	return paxos_conn_send(conn, question->query, question->n_params, question->params, 0, error);
 }
 
+static px_usec
+first_deadline(const PaxosConnSet *set)
+{
+	px_usec first = PG_UINT64_MAX;
+
+	for (int i = 0; i < set->n; i++)
+	{
+		if (set->conns[i] != NULL)
+			first = Min(first, ((px_usec *) set->arg)[i]);
+	}
+	return first;
+}
+
+static bool
+is_late(const PaxosConnSet *set, int i)
+{
+	return paxos_now_us() >= ((px_usec *) set->arg)[i];
+}
+
 void
 paxos_ask_members(PaxosQuestion *questions, int n, const char *application_name)
 {
 	PaxosConn **conns = palloc0(sizeof(PaxosConn *) * n);
 	Step *steps = palloc0(sizeof(Step) * n);
 	int *timeouts_ms = palloc0(sizeof(int) * n);
+	px_usec *deadlines = palloc0(sizeof(px_usec) * n);
+	PaxosConnSet set = {conns, n, deadlines, first_deadline, is_late};
 	px_usec start = paxos_now_us();
 
 	for (int i = 0; i < n; i++)
@@ -117,29 +138,15 @@ paxos_ask_members(PaxosQuestion *questions, int n, const char *application_name)
 		if (questions[i].member == NULL)
 			continue;
 		timeouts_ms[i] = timeout_for(questions[i].member->node);
+		deadlines[i] = start + (px_usec) timeouts_ms[i] * 1000;
 		conns[i] = paxos_conn_connect(questions[i].member->conninfo, application_name,
 									  timeouts_ms[i], &questions[i].error);
 	}
 
-	for (;;)
+	for (int i; (i = paxos_conn_next(&set)) >= 0;)
 	{
-		int first = -1; /* the one whose time is up first */
-		int i;
-
-		for (i = 0; i < n; i++)
-		{
-			if (conns[i] != NULL && (first < 0 || timeouts_ms[i] < timeouts_ms[first]))
-				first = i;
-		}
-		if (first < 0)
-			break;
-
-		i = paxos_conn_wait(conns, n, start + (px_usec) timeouts_ms[first] * 1000);
-		if (i < 0)
-		{
-			i = first;
+		if (set.timed_out)
 			questions[i].error = psprintf("no answer within %d ms", timeouts_ms[i]);
-		}
 		else if (advance(&questions[i], conns[i], &steps[i], timeouts_ms[i]))
 			continue;
 		paxos_conn_close(conns[i]);

@@ -7,11 +7,13 @@
 #include "postgres.h"
 
 #include "access/genam.h"
+#include "access/htup_details.h"
 #include "access/table.h"
 #include "access/transam.h"
 #include "catalog/indexing.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_depend.h"
+#include "catalog/pg_index.h"
 #include "catalog/pg_language.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_shdepend.h"
@@ -22,6 +24,7 @@
 #include "utils/syscache.h"
 
 #include "base/catalog_scan.h"
+#include "base/primary_key.h"
 
 static List *
 scan(Oid catalog, Oid index, Snapshot snapshot, int n_keys, ScanKey keys)
@@ -186,4 +189,18 @@ paxos_database_at_login(const char *name)
 	HeapTuple row = paxos_database_row_at_login(name);
 
 	return row != NULL ? (Form_pg_database) GETSTRUCT(row) : NULL;
+}
+
+/* Rows are identified by equal values in a B-tree.  A key WITHOUT OVERLAPS is in a GiST index, and counts as no primary key. */
+Oid
+paxos_unless_exclusion(Oid index)
+{
+	HeapTuple row = OidIsValid(index) ? SearchSysCache1(INDEXRELID, ObjectIdGetDatum(index)) : NULL;
+
+	if (row == NULL)
+		return index;
+	if (((Form_pg_index) GETSTRUCT(row))->indisexclusion)
+		index = InvalidOid;
+	ReleaseSysCache(row);
+	return index;
 }

@@ -6,7 +6,10 @@
  * preloaded, which gives a function the same address in all processes.  As in a parallel query, the worker's messages come back
  * through a queue.  Only the caller logs an error.
  *
- * State: the watch of this process.
+ * A worker that stands in for a session (roles/delegate.c) is an exception.  It keeps a session's settings, begins and ends its
+ * own transaction, and logs its errors.
+ *
+ * State: paxos_errand_watch, in each process.
  */
 #include "postgres.h"
 
@@ -15,10 +18,7 @@
 #include "libpq/pqformat.h"
 #include "libpq/pqmq.h"
 #include "miscadmin.h"
-#include "postmaster/bgworker.h"
-#include "storage/dsm.h"
 #include "storage/proc.h"
-#include "storage/shm_mq.h"
 #include "tcop/tcopprot.h"
 #include "utils/guc.h"
 #include "utils/memutils.h"
@@ -42,7 +42,7 @@
 #define RETRY_MS 5
 #define FREE_WORKER_US UINT64CONST(5000000)
 
-/* The queue sets the latch, so this only bounds how late a watch notices something that does not. */
+/* How often paxos_errand_watch is called if nothing sets the latch. */
 #define WATCH_MS 1000
 
 /* The type of the worker's last message.  The others are those of errors and notices. */
@@ -53,10 +53,12 @@ typedef struct Request
 {
 	int cluster;
 	Oid database;
-	PaxosErrand errand;
+	PaxosErrand function;
+	bool as_session;
 } Request;
 
-#define ARGUMENT_OFFSET (QUEUE_BYTES + MAXALIGN(sizeof(Request)))
+#define REQUEST_OF(queue) ((Request *) ((char *) (queue) + QUEUE_BYTES))
+#define ARGUMENT_OF(request) ((char *) (request) + MAXALIGN(sizeof(Request)))
 
 void (*paxos_errand_watch)(int cluster) = NULL;
 bool paxos_is_errand = false;
@@ -95,15 +97,10 @@ paxos_errand_commit(void)
 }
 
 static void
-run(const char *segment)
+send_answer(const char *result)
 {
 	StringInfoData message;
-	char *result;
 
-	MemoryContextSwitchTo(TopMemoryContext);
-	begin();
-	result = ((const Request *) (segment + QUEUE_BYTES))->errand(segment + ARGUMENT_OFFSET);
-	commit();
 	pq_beginmessage(&message, ANSWER);
 	if (result != NULL)
 		pq_sendbytes(&message, result, strlen(result) + 1);
@@ -139,12 +136,13 @@ void
 paxos_errand_main(Datum arg)
 {
 	dsm_segment *segment = dsm_attach(DatumGetUInt32(arg));
-	const Request *request;
+	Request *request;
 	ErrorData *error;
+	char *result;
 
 	if (segment == NULL)
 		return; /* the caller has ended */
-	request = (const Request *) ((char *) dsm_segment_address(segment) + QUEUE_BYTES);
+	request = REQUEST_OF(dsm_segment_address(segment));
 	shm_mq_set_sender(dsm_segment_address(segment), MyProc);
 	pq_redirect_to_shm_mq(segment, shm_mq_attach(dsm_segment_address(segment), segment, NULL));
 	paxos_cluster_use(request->cluster);
@@ -152,6 +150,15 @@ paxos_errand_main(Datum arg)
 	BackgroundWorkerUnblockSignals();
 	if (request->cluster >= 0)
 		paxos_wait_while_copied(request->cluster);
+	if (request->as_session)
+	{
+		BackgroundWorkerInitializeConnection(paxos_database, NULL, BGWORKER_BYPASS_ALLOWCONN);
+		result = request->function(ARGUMENT_OF(request));
+		HOLD_INTERRUPTS();
+		send_answer(result);
+		RESUME_INTERRUPTS();
+		return;
+	}
 	BackgroundWorkerInitializeConnectionByOid(request->database, InvalidOid,
 											  BGWORKER_BYPASS_ALLOWCONN);
 	paxos_worker_secure();
@@ -159,7 +166,11 @@ paxos_errand_main(Datum arg)
 	SetConfigOption("client_min_messages", "warning", PGC_SUSET, PGC_S_OVERRIDE);
 	PG_TRY();
 	{
-		run(dsm_segment_address(segment));
+		MemoryContextSwitchTo(TopMemoryContext);
+		begin();
+		result = request->function(ARGUMENT_OF(request));
+		commit();
+		send_answer(result);
 	}
 	PG_CATCH();
 	{
@@ -175,12 +186,24 @@ paxos_errand_main(Datum arg)
 
 /* ---- the caller ---- */
 
-static BackgroundWorkerHandle *
-start_worker(dsm_segment *segment)
+dsm_segment *
+paxos_errand_request(int cluster, Oid database, bool as_session, PaxosErrand function,
+					 const void *argument, Size size)
 {
-	BackgroundWorker worker = {.bgw_name = WORKER_TYPE,
-							   .bgw_type = WORKER_TYPE,
-							   .bgw_flags =
+	dsm_segment *segment = dsm_create(QUEUE_BYTES + MAXALIGN(sizeof(Request)) + size + 1, 0);
+	Request *request = REQUEST_OF(dsm_segment_address(segment));
+
+	*request = (Request){cluster, database, function, as_session};
+	if (size > 0)
+		memcpy(ARGUMENT_OF(request), argument, size);
+	shm_mq_set_receiver(shm_mq_create(dsm_segment_address(segment), QUEUE_BYTES), MyProc);
+	return segment;
+}
+
+BackgroundWorkerHandle *
+paxos_errand_start(dsm_segment *segment, const char *type)
+{
+	BackgroundWorker worker = {.bgw_flags =
 								   BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,
 							   .bgw_start_time = BgWorkerStart_RecoveryFinished,
 							   .bgw_restart_time = BGW_NEVER_RESTART,
@@ -188,10 +211,52 @@ start_worker(dsm_segment *segment)
 							   .bgw_function_name = "paxos_errand_main",
 							   .bgw_main_arg = UInt32GetDatum(dsm_segment_handle(segment)),
 							   .bgw_notify_pid = MyProcPid};
+	BackgroundWorkerHandle *handle;
+
+	strlcpy(worker.bgw_name, type, BGW_MAXLEN);
+	strlcpy(worker.bgw_type, type, BGW_MAXLEN);
+	return RegisterDynamicBackgroundWorker(&worker, &handle) ? handle : NULL;
+}
+
+shm_mq_result
+paxos_errand_receive(shm_mq_handle *queue, bool notices, char **answer)
+{
+	shm_mq_result received;
+	Size length;
+	void *data;
+
+	while ((received = shm_mq_receive(queue, &length, &data, true)) == SHM_MQ_SUCCESS)
+	{
+		StringInfoData message;
+		ErrorData error;
+		char type;
+
+		initStringInfo(&message);
+		appendBinaryStringInfo(&message, data, (int) length);
+		type = (char) pq_getmsgbyte(&message);
+		if (type == ANSWER)
+		{
+			*answer = length > 1 ? message.data + 1 : NULL;
+			break;
+		}
+		if (type != 'E' && (type != 'N' || !notices))
+			continue;
+		pq_parse_errornotice(&message, &error);
+		error.elevel = Min(error.elevel, ERROR); /* an error that ends the worker is FATAL there */
+		if (!REQUEST_OF(shm_mq_get_queue(queue))->as_session)
+			error.context = NULL;
+		ThrowErrorData(&error);
+	}
+	return received;
+}
+
+static BackgroundWorkerHandle *
+start_worker(dsm_segment *segment)
+{
 	px_usec deadline = paxos_now_us() + FREE_WORKER_US;
 	BackgroundWorkerHandle *handle;
 
-	while (!RegisterDynamicBackgroundWorker(&worker, &handle))
+	while ((handle = paxos_errand_start(segment, WORKER_TYPE)) == NULL)
 	{
 		if (max_worker_processes == 0 || paxos_now_us() > deadline)
 			ereport(ERROR, (errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
@@ -205,37 +270,20 @@ start_worker(dsm_segment *segment)
 static char *
 await_answer(shm_mq_handle *queue, int cluster)
 {
-	for (;;)
-	{
-		shm_mq_result received;
-		StringInfoData message;
-		ErrorData error;
-		Size length;
-		void *data;
-		char type;
+	shm_mq_result received;
+	char *answer = NULL;
 
-		while ((received = shm_mq_receive(queue, &length, &data, true)) == SHM_MQ_WOULD_BLOCK)
-		{
-			if (paxos_errand_watch != NULL)
-				paxos_errand_watch(cluster);
-			PAXOS_SLEEP(WATCH_MS, "PaxosErrand");
-		}
-		if (received != SHM_MQ_SUCCESS)
-			ereport(ERROR, (errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
-							errmsg("the worker that acts in another database has ended"),
-							errdetail("Its work may or may not have taken effect.")));
-		initStringInfo(&message);
-		appendBinaryStringInfo(&message, data, (int) length);
-		type = (char) pq_getmsgbyte(&message);
-		if (type == ANSWER)
-			return length > 1 ? message.data + 1 : NULL;
-		if (type != 'E' && type != 'N')
-			continue;
-		pq_parse_errornotice(&message, &error);
-		error.elevel = Min(error.elevel, ERROR);
-		error.context = NULL;
-		ThrowErrorData(&error);
+	while ((received = paxos_errand_receive(queue, true, &answer)) == SHM_MQ_WOULD_BLOCK)
+	{
+		if (paxos_errand_watch != NULL)
+			paxos_errand_watch(cluster);
+		PAXOS_SLEEP(WATCH_MS, "PaxosErrand");
 	}
+	if (received != SHM_MQ_SUCCESS)
+		ereport(ERROR, (errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
+						errmsg("the worker that acts in another database has ended"),
+						errdetail("Its work may or may not have taken effect.")));
+	return answer;
 }
 
 static void
@@ -246,17 +294,12 @@ terminate(dsm_segment *segment, Datum worker)
 }
 
 char *
-paxos_errand(int cluster, Oid database, PaxosErrand errand, const void *argument, Size size)
+paxos_errand(int cluster, Oid database, PaxosErrand function, const void *argument, Size size)
 {
-	dsm_segment *segment = dsm_create(ARGUMENT_OFFSET + size + 1, 0);
-	char *bytes = dsm_segment_address(segment);
+	dsm_segment *segment = paxos_errand_request(cluster, database, false, function, argument, size);
 	MemoryContext caller = CurrentMemoryContext;
 	char *volatile result = NULL;
 
-	*(Request *) (bytes + QUEUE_BYTES) = (Request){cluster, database, errand};
-	if (size > 0)
-		memcpy(bytes + ARGUMENT_OFFSET, argument, size);
-	shm_mq_set_receiver(shm_mq_create(bytes, QUEUE_BYTES), MyProc);
 	PG_TRY();
 	{
 		BackgroundWorkerHandle *worker;
@@ -265,7 +308,8 @@ paxos_errand(int cluster, Oid database, PaxosErrand errand, const void *argument
 		worker = start_worker(segment);
 		on_dsm_detach(segment, terminate, PointerGetDatum(worker));
 		MemoryContextSwitchTo(caller);
-		result = await_answer(shm_mq_attach((shm_mq *) bytes, segment, worker), cluster);
+		result =
+			await_answer(shm_mq_attach(dsm_segment_address(segment), segment, worker), cluster);
 
 		/* The caller may need the database for itself next. */
 		(void) WaitForBackgroundWorkerShutdown(worker);
@@ -280,11 +324,11 @@ paxos_errand(int cluster, Oid database, PaxosErrand errand, const void *argument
 }
 
 char *
-paxos_errand_in(int cluster, PaxosErrand errand, const void *argument, Size size)
+paxos_errand_in(int cluster, PaxosErrand function, const void *argument, Size size)
 {
 	PaxosDatabasePlace place;
 
 	if (!paxos_place_get(cluster, &place))
 		place.database = get_database_oid(paxos_cluster_database(cluster), false);
-	return paxos_errand(cluster, place.database, errand, argument, size);
+	return paxos_errand(cluster, place.database, function, argument, size);
 }

@@ -1,6 +1,6 @@
 /*
  * primary_key.h
- *	  For PaxosPrimaryKeyIndex() in base/compat.h (base/primary_key.c).
+ *	  For PaxosPrimaryKeyIndex() in base/compat.h (base/catalog_scan.c).
  */
 #ifndef PAXOS_BASE_PRIMARY_KEY_H
 #define PAXOS_BASE_PRIMARY_KEY_H

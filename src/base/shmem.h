@@ -421,7 +421,7 @@ typedef struct PaxosShared
 	/* keeper_lock: the process that keeps sessions (leases/keeper.c); -1: not running */
 	int keeper_procno;
 
-	/* learner_lock: the process that notifies of what other nodes have said (notify/notifier.c); -1: not
+	/* learner_lock: the process that notifies of what other nodes have said (learner/notifier.c); -1: not
 	 * running.  And whether it has been there since the server was started. */
 	int notifier_procno;
 	bool notifier_seen;

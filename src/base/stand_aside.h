@@ -15,7 +15,7 @@ extern bool paxos_trying;
 /* The role that has issued the statement, while paxos_is_for_issuer() (base/trial.h). */
 extern Oid paxos_trying_for;
 
-/* The issuing role while a part of its statement is executed as another role (base/trial.c), else InvalidOid. */
+/* The issuing role while a part of its statement is executed as another role (base/powers.c), else InvalidOid. */
 extern Oid paxos_acting_for;
 
 /* Set the flag, and restore what the first call has returned.  A user's function can nest them, with setval(). */

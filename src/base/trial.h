@@ -1,7 +1,7 @@
 /*
  * trial.h
- *	  Trying a statement: it is carried out in a subtransaction that is rolled back, so that what is
- *	  wrong with it is known before it is sent.  Acting as a superuser or as the owner of a table.
+ *	  Trying a statement: it is executed in a subtransaction that is rolled back (base/trial.c).
+ *	  Acting as a superuser or as the owner of a table (base/powers.c).
  */
 #ifndef PAXOS_BASE_TRIAL_H
 #define PAXOS_BASE_TRIAL_H
@@ -49,8 +49,8 @@ extern bool paxos_trial_met(const ErrorData *error);
 extern void paxos_trial_catch_concurrent_update(PaxosTrial *trial);
 
 /*
- * Carry out one statement, given as text, inside a trial; the second: which the trial alone
- * needs, seen by no event trigger.
+ * Execute one statement inside a trial.  The second is for a statement that only the trial
+ * needs, and fires no event trigger.
  */
 extern void paxos_ddl_run_text(const char *sql);
 extern void paxos_ddl_run_unseen(const char *sql);

@@ -3,7 +3,7 @@
  *	  Limits on users' functions while replicated DDL is tried or applied.
  *
  * Replicated DDL is parsed with a superuser's privileges: by the learner, and by a session that
- * makes copies of tables or runs DDL in a transaction (base/trial.c).  Parsing can execute code,
+ * makes copies of tables or runs DDL in a transaction (base/powers.c).  Parsing can execute code,
  * because a constant such as '{1}'::some_domain[] is checked against the domain's constraints.
  * That is safe as long as the statement refers only to what was checked where it was issued.  The
  * two rules here cover the ways in which a user could change that in between.

@@ -29,10 +29,7 @@
 
 #define LOOK_US UINT64CONST(200000)
 
-/* ------------------------------------------------------------------
- * The calling session
- * ------------------------------------------------------------------
- */
+/* ---- the calling session ---- */
 
 List *
 paxos_calls_new(List *members, const char *purpose)
@@ -145,51 +142,45 @@ take_result(PaxosMemberCall *call)
 }
 
 static bool
-is_silent(const PaxosMemberCall *call)
+is_silent(const PaxosConnSet *set, int i)
 {
+	const PaxosMemberCall *call = list_nth(set->arg, i);
+
 	return call->member->node != paxos_shared->node_id &&
 		   paxos_bypass_gives_up(call->member->node, call->sent_us, paxos_bypass_silence_us());
+}
+
+static px_usec
+prepare_wait(const PaxosConnSet *set)
+{
+	if (set->timed_out)
+		paxos_deadlock_check();
+	InvalidateCatalogSnapshot(); /* an index build on this node would wait for it */
+	return paxos_now_us() + LOOK_US;
 }
 
 static PaxosMemberCall *
 await_next(List *calls)
 {
-	for (;;)
+	PaxosConn *conns[PX_MAX_MEMBERS];
+	PaxosConnSet set = {conns, list_length(calls), calls, prepare_wait, is_silent};
+	PaxosMemberCall *call;
+	int i;
+
+	for (i = 0; i < set.n; i++)
 	{
-		PaxosConn *conns[PX_MAX_MEMBERS];
-		PaxosMemberCall *running[PX_MAX_MEMBERS];
-		int n = 0;
-		int ended;
-		ListCell *lc;
-
-		foreach (lc, calls)
-		{
-			PaxosMemberCall *call = lfirst(lc);
-
-			running[n] = call;
-			conns[n] = call->conn;
-			n += call->running;
-		}
-		if (n == 0)
-			return NULL;
-
-		/* An index build on this node would wait for it. */
-		InvalidateCatalogSnapshot();
-		ended = paxos_conn_wait(conns, n, paxos_now_us() + LOOK_US);
-		if (ended >= 0)
-		{
-			take_result(running[ended]);
-			return running[ended];
-		}
-		for (int i = 0; i < n; i++)
-		{
-			if (!is_silent(running[i]))
-				continue;
-			fail(running[i], "it does not respond");
-			return running[i];
-		}
-		paxos_deadlock_check();
+		call = list_nth(calls, i);
+		conns[i] = call->running ? call->conn : NULL;
 	}
+	i = paxos_conn_next(&set);
+	if (i < 0)
+		return NULL;
+	call = list_nth(calls, i);
+	if (set.timed_out)
+		fail(call, "it does not respond");
+	else
+		take_result(call);
+	return call;
 }
 
 /* The lock waits of the called backends count as this session's, but only while it says that it waits. */
@@ -211,10 +202,7 @@ paxos_calls_next(List *calls)
 	return call;
 }
 
-/* ------------------------------------------------------------------
- * The called backend
- * ------------------------------------------------------------------
- */
+/* ---- the called backend ---- */
 
 px_node
 paxos_called_begin(FunctionCallInfo fcinfo, int n_arguments)

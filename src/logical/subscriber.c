@@ -2,7 +2,7 @@
  * subscriber.c
  *	  The workers of a subscription write consensus tables.
  *
- * They run no statements, so the backstop announces their changes (hooks/guard.c).  From there on a worker is like a session: each
+ * They run no statements, so the backstop announces their changes (hooks/backstop.c).  From there on a worker is like a session: each
  * transaction of the publisher, and the initial copy of each table, is one write set.  Several transactions can share one (logical/group_commit.c).
  *
  * The workers of a replicated subscription go on in logical/holder.c.  The rest of this comment is about a local one.

@@ -234,6 +234,32 @@ paxos_conn_wait(PaxosConn *const *conns, int n, px_usec deadline)
 	}
 }
 
+int
+paxos_conn_next(PaxosConnSet *set)
+{
+	for (;;)
+	{
+		bool waits = false;
+		int i;
+
+		while (set->n_unchecked > 0)
+		{
+			i = set->n - set->n_unchecked--;
+			if (set->conns[i] != NULL && set->gives_up(set, i))
+				return i;
+		}
+		for (i = 0; i < set->n; i++)
+			waits |= set->conns[i] != NULL;
+		if (!waits)
+			return -1;
+		i = paxos_conn_wait(set->conns, set->n, set->wait_until(set));
+		set->timed_out = i < 0;
+		if (i >= 0)
+			return i;
+		set->n_unchecked = set->n;
+	}
+}
+
 /* ------------------------------------------------------------------
  * Connecting
  * ------------------------------------------------------------------

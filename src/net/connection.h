@@ -103,6 +103,22 @@ extern bool paxos_conn_send(PaxosConn *c, const char *sql, int n_params, const c
 extern PGresult *paxos_conn_result(PaxosConn *c, char **error);
 extern int paxos_conn_wait(PaxosConn *const *conns, int n, px_usec deadline);
 
+/* Connections that are waited for together.  The caller closes those that have ended, and sets them to NULL. */
+typedef struct PaxosConnSet
+{
+	PaxosConn **conns;
+	int n;
+	void *arg;
+	px_usec (*wait_until)(const struct PaxosConnSet *set); /* called before each wait */
+	bool (*gives_up)(const struct PaxosConnSet *set,
+					 int i); /* called for each connection when a wait has timed out */
+	bool timed_out;          /* the last wait */
+	int n_unchecked;
+} PaxosConnSet;
+
+/* The place of a connection that is ready or, if 'timed_out' is set, given up.  -1: all are NULL. */
+extern int paxos_conn_next(PaxosConnSet *set);
+
 extern void paxos_conn_at_end(void);
 
 #endif /* PAXOS_NET_CONNECTION_H */

@@ -1,7 +1,7 @@
 /*
  * apply.c
  *	  What the transaction of a write set notifies of, at its slot: written down for the process "paxos
- *	  notifier" (notify/notifier.c).
+ *	  notifier" (learner/notifier.c).
  *
  * The learner itself never notifies.  PostgreSQL has one lock for all who do, and who holds it may
  * wait for a dead standby, or for the learner.  So it leaves a row in paxos.notification, in the

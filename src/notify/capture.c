@@ -1,7 +1,7 @@
 /*
  * capture.c
  *	  What the running transaction notifies of: a part of its write set, by which listeners on the
- *	  other nodes hear it too (notify/apply.c, notify/notifier.c).
+ *	  other nodes hear it too (notify/apply.c, notify/deliver.c).
  *
  * PostgreSQL keeps a list of its own, and shows it to nobody.  So what adds to that is met on its
  * way there: NOTIFY as a statement (hooks/statement.c), and pg_notify(), whose calls become calls of

@@ -2,9 +2,8 @@
  * delegate.c
  *	  A worker that is connected to a cluster's database acts for a session of another database.
  *
- * A backend can reach neither the tables nor the log of another database.  So it starts a worker, which takes the roles and the
- * settings that give each statement its meaning, and executes them as a session of the replicated database would.  As in a
- * parallel query, the worker's messages come back through a queue.  No login is involved.
+ * The worker (base/errand.c) takes the roles and the settings that give each statement its meaning, and executes the statements
+ * as a session of the replicated database would.  No login is involved.
  *
  * The text of a statement can contain a password, and only the session knows what it may log.  So the worker shows the text to
  * nobody but the parser.
@@ -21,16 +20,10 @@
 #include "access/htup_details.h"
 #include "access/xact.h"
 #include "catalog/pg_authid.h"
-#include "libpq/pqformat.h"
-#include "libpq/pqmq.h"
 #include "miscadmin.h"
-#include "nodes/makefuncs.h"
-#include "postmaster/bgworker.h"
-#include "storage/dsm.h"
-#include "storage/proc.h"
-#include "storage/shm_mq.h"
 #include "tcop/tcopprot.h"
 #include "tcop/utility.h"
+#include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
@@ -40,8 +33,8 @@
 
 #include "base/clusters.h"
 #include "base/compat.h"
+#include "base/errand.h"
 #include "base/error.h"
-#include "base/hold_off.h"
 #include "base/settings.h"
 #include "base/sleep.h"
 #include "ddl/origin/propagate.h"
@@ -52,13 +45,8 @@
 #include "roles/verdict.h"
 #include "writeset/capture.h"
 
-#define QUEUE_BYTES 16384
-
 /* Nobody announces that a worker has become free, and parallel queries compete for it. */
 #define RETRY_MS 5
-
-/* The type of the worker's last message, which has a PaxosDelegated.  The others are those of errors and notices. */
-#define ANSWER 'X'
 
 /* Some are missing in older versions of PostgreSQL. */
 static const char *const settings[] = {"backslash_quote",
@@ -75,7 +63,6 @@ static const char *const settings[] = {"backslash_quote",
 									   "timezone_abbreviations",
 									   "transaction_read_only"};
 
-/* It follows the queue in the segment. */
 typedef struct Request
 {
 	int cluster;
@@ -88,14 +75,6 @@ typedef struct Request
 	/* For each statement: the OID and name of three users, each setting, its text, and the value for FROM CURRENT. */
 	char texts[FLEXIBLE_ARRAY_MEMBER];
 } Request;
-
-extern PGDLLEXPORT void paxos_delegate_main(Datum arg);
-
-static Request *
-request_in(dsm_segment *segment)
-{
-	return (Request *) ((char *) dsm_segment_address(segment) + QUEUE_BYTES);
-}
 
 /* The clause SET ... FROM CURRENT of the statement, or NULL. */
 static VariableSetStmt *
@@ -274,25 +253,13 @@ report_as_unknown(void *arg)
 	(void) errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN);
 }
 
-void
-paxos_delegate_main(Datum arg)
+/* Returns a PaxosDelegated, as text. */
+static char *
+serve(const void *argument)
 {
 	static ErrorContextCallback committed = {.callback = report_as_unknown};
-	dsm_segment *segment = dsm_attach(DatumGetUInt32(arg));
-	const Request *request;
+	const Request *request = argument;
 	PaxosDelegated answer;
-	StringInfoData message;
-
-	if (segment == NULL)
-		return; /* the session has ended */
-	request = request_in(segment);
-	shm_mq_set_sender(dsm_segment_address(segment), MyProc);
-	pq_redirect_to_shm_mq(segment, shm_mq_attach(dsm_segment_address(segment), segment, NULL));
-	paxos_cluster_use(request->cluster);
-	pqsignal(SIGTERM, die);
-	BackgroundWorkerUnblockSignals();
-	paxos_wait_while_copied(request->cluster);
-	BackgroundWorkerInitializeConnection(paxos_database, NULL, BGWORKER_BYPASS_ALLOWCONN);
 
 	SetCurrentStatementStartTimestamp();
 	StartTransactionCommand();
@@ -309,11 +276,7 @@ paxos_delegate_main(Datum arg)
 		error_context_stack = &committed;
 		paxos_ddl_propagate();
 	}
-	HOLD_INTERRUPTS();
-	pq_beginmessage(&message, ANSWER);
-	pq_sendbyte(&message, (uint8) answer);
-	pq_endmessage(&message);
-	RESUME_INTERRUPTS();
+	return psprintf("%d", answer);
 }
 
 /* ---- the session ---- */
@@ -351,40 +314,25 @@ paxos_delegate_describe(const char *sql, const Node *stmt)
 static dsm_segment *
 make_request(const Request *header, const List *statements)
 {
-	StringInfoData texts;
-	dsm_segment *segment;
-	Request *request;
+	StringInfoData request;
 	ListCell *lc;
 
-	initStringInfo(&texts);
+	initStringInfo(&request);
+	appendBinaryStringInfo(&request, (const char *) header, offsetof(Request, texts));
 	foreach (lc, statements)
-		appendBinaryStringInfo(&texts, ((StringInfo) lfirst(lc))->data,
+		appendBinaryStringInfo(&request, ((StringInfo) lfirst(lc))->data,
 							   ((StringInfo) lfirst(lc))->len);
-	segment = dsm_create(QUEUE_BYTES + offsetof(Request, texts) + texts.len, 0);
-	request = request_in(segment);
-	memcpy(request, header, offsetof(Request, texts));
-	memcpy(request->texts, texts.data, texts.len);
-	shm_mq_set_receiver(shm_mq_create(dsm_segment_address(segment), QUEUE_BYTES), MyProc);
-	return segment;
+	return paxos_errand_request(header->cluster, InvalidOid, true, serve, request.data,
+								request.len);
 }
 
 static BackgroundWorkerHandle *
-start_worker(dsm_segment *segment, int wait_ms)
+start_worker(dsm_segment *segment, int cluster, int wait_ms)
 {
-	BackgroundWorker worker = {.bgw_name = PAXOS_DELEGATE_TYPE,
-							   .bgw_type = PAXOS_DELEGATE_TYPE,
-							   .bgw_flags =
-								   BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,
-							   .bgw_start_time = BgWorkerStart_RecoveryFinished,
-							   .bgw_restart_time = BGW_NEVER_RESTART,
-							   .bgw_library_name = PAXOS_EXTENSION,
-							   .bgw_function_name = "paxos_delegate_main",
-							   .bgw_main_arg = UInt32GetDatum(dsm_segment_handle(segment)),
-							   .bgw_notify_pid = MyProcPid};
 	TimestampTz began = GetCurrentTimestamp();
 	BackgroundWorkerHandle *handle;
 
-	while (!RegisterDynamicBackgroundWorker(&worker, &handle))
+	while ((handle = paxos_errand_start(segment, PAXOS_DELEGATE_TYPE)) == NULL)
 	{
 		if (wait_ms == PAXOS_DELEGATE_NO_WAIT)
 			return NULL;
@@ -395,7 +343,7 @@ start_worker(dsm_segment *segment, int wait_ms)
 				 errmsg("no background worker became free within %d ms", wait_ms),
 				 errdetail(
 					 "A worker has to change the roles in database \"%s\".  Nothing was changed.",
-					 paxos_cluster_database(request_in(segment)->cluster)),
+					 paxos_cluster_database(cluster)),
 				 errhint(
 					 "Retry, issue the statement in that database, or increase max_worker_processes.")));
 		PAXOS_SLEEP(RETRY_MS, "PaxosRoleStatement");
@@ -403,25 +351,16 @@ start_worker(dsm_segment *segment, int wait_ms)
 	return handle;
 }
 
-/* False: the worker has ended.  A cancellation that is held off goes to the worker. */
-static bool
-receive(shm_mq_handle *queue, BackgroundWorkerHandle *worker, StringInfo message)
+/* A cancellation that is held off goes to the worker.  NO_WORKER: it has ended without an answer. */
+static PaxosDelegated
+await_answer(shm_mq_handle *queue, BackgroundWorkerHandle *worker, bool notices)
 {
-	for (;;)
+	shm_mq_result received;
+	char *answer;
+	pid_t pid;
+
+	while ((received = paxos_errand_receive(queue, notices, &answer)) == SHM_MQ_WOULD_BLOCK)
 	{
-		Size length;
-		void *data;
-		shm_mq_result result = shm_mq_receive(queue, &length, &data, true);
-		pid_t pid;
-
-		if (result == SHM_MQ_SUCCESS)
-		{
-			initStringInfo(message);
-			appendBinaryStringInfo(message, data, (int) length);
-		}
-		if (result != SHM_MQ_WOULD_BLOCK)
-			return result == SHM_MQ_SUCCESS;
-
 		/* It has its signal handlers by the time that it has attached to the queue. */
 		if (QueryCancelPending && QueryCancelHoldoffCount > 0 &&
 			shm_mq_get_sender(shm_mq_get_queue(queue)) != NULL &&
@@ -432,35 +371,15 @@ receive(shm_mq_handle *queue, BackgroundWorkerHandle *worker, StringInfo message
 		}
 		PAXOS_SLEEP(100, "PaxosRoleStatement");
 	}
-}
-
-/* An error ends the worker, which turns it into FATAL.  NO_WORKER: it has ended without a word. */
-static PaxosDelegated
-await_answer(shm_mq_handle *queue, BackgroundWorkerHandle *worker, bool notices)
-{
-	StringInfoData message;
-
-	while (receive(queue, worker, &message))
-	{
-		char type = (char) pq_getmsgbyte(&message);
-		ErrorData error;
-
-		if (type == ANSWER)
-			return (PaxosDelegated) pq_getmsgbyte(&message);
-		if (type != 'E' && (type != 'N' || !notices))
-			continue;
-		pq_parse_errornotice(&message, &error);
-		error.elevel = Min(error.elevel, ERROR);
-		ThrowErrorData(&error);
-	}
-	return PAXOS_DELEGATED_NO_WORKER;
+	return received == SHM_MQ_SUCCESS ? (PaxosDelegated) pg_strtoint32(answer)
+									  : PAXOS_DELEGATED_NO_WORKER;
 }
 
 static PaxosDelegated
 delegate(const Request *header, const List *statements, int wait_ms)
 {
 	dsm_segment *segment = make_request(header, statements);
-	BackgroundWorkerHandle *worker = start_worker(segment, wait_ms);
+	BackgroundWorkerHandle *worker = start_worker(segment, header->cluster, wait_ms);
 	PaxosDelegated answer = PAXOS_DELEGATED_NO_WORKER;
 	bool executes = header->task >= PAXOS_DELEGATE_EXECUTE;
 

@@ -288,7 +288,7 @@ run(Statement *s)
 static void
 ask_for_name(const char *name)
 {
-	paxos_ddl_ask_about_role(
+	paxos_ddl_ask(
 		"SELECT format('a local role \"%s\" exists there', rolname) FROM pg_roles"
 		" WHERE rolname = $4::name AND rolname NOT IN (SELECT rolname FROM paxos.replicated_role)",
 		name, "Choose another name, or drop or rename the role on that node.");
@@ -298,7 +298,7 @@ ask_for_name(const char *name)
 static void
 ask_for_users(const char *name)
 {
-	paxos_ddl_ask_about_role(
+	paxos_ddl_ask(
 		"SELECT format('a local role \"%s\" with members, objects or privileges exists there', rolname)"
 		" FROM pg_roles r"
 		" WHERE rolname = $4::name AND rolname NOT IN (SELECT rolname FROM paxos.replicated_role)"
@@ -315,7 +315,7 @@ ask_for_dependents(const char *name)
 {
 	const PaxosCapture *set = paxos_capture_current();
 
-	paxos_ddl_ask_about_role(
+	paxos_ddl_ask(
 		psprintf(
 			"SELECT format('role \"%%s\" cannot be dropped because some objects of that node "
 			"depend on it', rolname) FROM pg_roles r JOIN pg_shdepend ON refobjid = r.oid"

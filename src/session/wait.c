@@ -1,34 +1,27 @@
 /*
  * wait.c
- *	  The session's side of the queue: a command is sent and its outcome awaited, a read index is asked
- *	  for, a watermark is waited for.
+ *	  A session sends a command through its cell of the queue, and waits for the outcome.
  *
- * Waiting is done in the manner of syncrep.c: the one who answers changes the cell first and sets the
- * latch afterwards; the session resets its latch first and looks at the cell afterwards.  Interrupts
- * are held off while waiting and looked at by hand: an ordinary CHECK_FOR_INTERRUPTS() would tell the
- * client "canceled" of a command that may well take effect.
+ * As in syncrep.c, the process that answers changes the cell and then sets the latch.  The session resets its latch and then
+ * looks at the cell.  It holds interrupts and checks them itself, because CHECK_FOR_INTERRUPTS() would report "canceled" for a
+ * command that may still take effect.  Reads wait in the same way (session/read_wait.c).
  *
- * State: whether a command of the statement at hand has been decided; whether a part of a write set is
- * in this session's cell while the session prepares the next one.
+ * State: whether a command of the current statement has been decided, and whether a part of a write set is in the cell.
  */
 #include "postgres.h"
 
 #include "access/xact.h"
 #include "miscadmin.h"
-#include "storage/latch.h"
-#include "storage/ipc.h"
 #include "storage/pmsignal.h"
 #include "storage/proc.h"
 #include "storage/procsignal.h"
 #include "tcop/tcopprot.h"
-#include "utils/builtins.h"
 #include "utils/dsa.h"
 #include "utils/timeout.h"
 #include "utils/uuid.h"
 
 #include "base/compat.h"
 #include "base/confidential.h"
-#include "base/early_exit.h"
 #include "base/error.h"
 #include "base/require.h"
 #include "base/settings.h"
@@ -41,15 +34,11 @@
 #include "session/fitness.h"
 #include "session/group_commit.h"
 #include "session/late_cancel.h"
-#include "session/missed_ddl.h"
-#include "session/read_lease.h"
+#include "session/own_cell.h"
 #include "session/wait.h"
 #include "session/wait_state.h"
 
-/* libpq/libpq.h, where this stands, wants the headers of GSSAPI installed. */
-extern bool pq_check_connection(void);
-
-/* Who does not wait for a result waits so long for the proposer to take the command. */
+/* How long a session that needs no result waits for the proposer to take its command. */
 #define LEAVE_US UINT64CONST(500000)
 
 /* A command with row locks is not given up sooner after it was sent. */
@@ -63,46 +52,15 @@ extern bool pq_check_connection(void);
 #define MOST_URGENT_BYTES 16384
 
 bool paxos_command_decided = false;
+bool paxos_part_ahead = false;
 
 static TimestampTz sent_in = 0; /* work_began_at() of the last command */
 
 static uint32 command_event = 0;
 
-static bool part_ahead = false; /* its answer has not been taken */
-static bool set_left = false;   /* to the log, by the transaction that has just failed */
-static uint32 read_event = 0;
+static bool set_left = false; /* the transaction has failed, but its set is still on its way */
 
-/* ---- attaching ---- */
-
-/*
- * This session's cell, free.  It is not free if an error of the surroundings
- * (out of memory, say) threw an earlier wait out of this file.
- */
-static int
-my_cell(void)
-{
-	int number = PaxosMyProcNumber();
-
-	paxos_queue_attach();
-	if (number < 0 || number >= paxos_queue->n_cells)
-		elog(ERROR, "process number %d has no cell in the paxos queue", number);
-	part_ahead = false;
-	if (paxos_queue->cells[number].state != PAXOS_CELL_FREE)
-	{
-		LWLockAcquire(paxos_queue_lock, LW_EXCLUSIVE);
-		paxos_cell_release(number);
-		LWLockRelease(paxos_queue_lock);
-	}
-	return number;
-}
-
-/* ---- errors ---- */
-
-/*
- * Does the learner apply what has been decided, without being stuck or unfit?  Then what waits for a slot
- * has been decided, or will be found not to be, when the learner is through: an index on a large
- * table takes its time, on this node and in front of everybody.
- */
+/* Is the learner behind, but making progress?  One slot, such as that of an index on a large table, can take long. */
 static bool
 learner_at_work(void)
 {
@@ -120,8 +78,8 @@ learner_at_work(void)
 }
 
 /* May a wait outlast its timeout?  A learner that hangs makes its node unfit only if the leader grades the nodes. */
-static bool
-may_wait_on(void)
+bool
+paxos_may_wait_on(void)
 {
 	paxos_fitness_want();
 	return learner_at_work();
@@ -177,13 +135,6 @@ paxos_why_undecided(void)
 	return psprintf("The leader, node %d, did not answer in time.", paxos_shown_id(leader));
 }
 
-/* A process that is exiting ignores further requests, so nothing could end its wait. */
-static bool
-is_terminating(void)
-{
-	return ProcDiePending || ClientConnectionLost || proc_exit_inprogress;
-}
-
 static void
 raise_not_sent(void)
 {
@@ -200,16 +151,13 @@ raise_not_sent(void)
 }
 
 /* Why this node cannot apply the log, as a sentence; NULL: it is not stuck. */
-static char *
-why_stuck(void)
+char *
+paxos_why_stuck(void)
 {
 	char why[PAXOS_ERROR_TEXT];
 	px_slot slot;
 	bool stuck;
 
-	/* Without the lock: a write that just misses the change is like one that came earlier. */
-	if (!*(volatile bool *) &paxos_shared->stuck)
-		return NULL;
 	LWLockAcquire(paxos_learner_lock, LW_SHARED);
 	stuck = paxos_shared->stuck;
 	slot = paxos_shared->stuck_slot;
@@ -228,7 +176,8 @@ why_stuck(void)
 void
 paxos_refuse_if_stuck(void)
 {
-	char *why = why_stuck();
+	/* Without the lock: a write that just misses the change is like one that came earlier. */
+	char *why = *(volatile bool *) &paxos_shared->stuck ? paxos_why_stuck() : NULL;
 
 	if (why == NULL || MyBackendType == B_BG_WORKER)
 		return;
@@ -239,8 +188,8 @@ paxos_refuse_if_stuck(void)
 }
 
 /* This node is no member any more; nothing was done, nor will be. */
-static void
-raise_no_member(const char *what)
+void
+paxos_raise_no_member(const char *what)
 {
 	ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 					errmsg("this node is no longer an active member of its cluster"),
@@ -248,17 +197,15 @@ raise_no_member(const char *what)
 }
 
 /*
- * What is submitted, and so what giving up means: a command that has been numbered may
- * take effect; so may a write set, but one that has certainly lost.  A part of one has no
- * effect by itself: who gives up has done nothing.  A definition is a command that may take long
- * at its slot.
+ * This decides what a timeout means.  A command that the proposer has numbered may still take effect, and so may a write set
+ * that is not known to conflict.  A part of a write set has no effect by itself.  A definition may take long at its slot.
  */
 typedef enum Submitted
 {
 	COMMAND,
 	DEFINITION,
 	WRITE_SET,
-	LEFT_SET, /* the same, if its session can do without the transaction */
+	LEFT_SET, /* a write set that the learner can apply after its transaction has been rolled back */
 	SET_PART
 } Submitted;
 
@@ -309,89 +256,7 @@ raise_unknown(const char *why, Submitted what, const pg_uuid_t *request_id)
 				 "retry safely.")));
 }
 
-/* ---- session side ---- */
-
-/*
- * Sleep until the latch is set or 'deadline' (0: none) comes.  Called with
- * interrupts held off: the caller looks at them by itself.
- */
-static void
-sleep_until(px_usec deadline, uint32 wait_event)
-{
-	long timeout_ms = -1;
-	int events = WL_LATCH_SET | WL_POSTMASTER_DEATH;
-
-	if (deadline != 0)
-	{
-		px_usec now = paxos_now_us();
-
-		timeout_ms = now >= deadline ? 0 : (long) ((deadline - now + 999) / 1000);
-		events |= WL_TIMEOUT;
-	}
-	events = WaitLatch(MyLatch, events, timeout_ms, wait_event);
-
-	/* an exit within an exit leaves out what the first has yet to do */
-	if ((events & WL_POSTMASTER_DEATH) != 0 && !proc_exit_inprogress)
-		paxos_exit_without_postmaster();
-	ResetLatch(MyLatch);
-
-	/*
-	 * A barrier must not wait for us, however long we wait: DROP DATABASE,
-	 * among others, stands until every process has taken notice.
-	 */
-	if (ProcSignalBarrierPending)
-		ProcessProcSignalBarrier();
-
-	/*
-	 * client_connection_check_interval holds here as anywhere: who waits without
-	 * a bound for a majority must not keep a connection nobody is behind.
-	 */
-	if (CheckClientConnectionPending)
-	{
-		CheckClientConnectionPending = false;
-		if (client_connection_check_interval > 0)
-		{
-			if (pq_check_connection())
-				enable_timeout_after(CLIENT_CONNECTION_CHECK_TIMEOUT,
-									 client_connection_check_interval);
-			else
-				ClientConnectionLost = InterruptPending = true;
-		}
-	}
-}
-
-static PaxosCellState
-look(int number)
-{
-	PaxosCellState state;
-
-	LWLockAcquire(paxos_queue_lock, LW_SHARED);
-	state = paxos_queue->cells[number].state;
-	LWLockRelease(paxos_queue_lock);
-	return state;
-}
-
-/*
- * The session gives up.  Returns the state its cell was in; DONE and TURN leave the
- * cell alone, for then there is an answer after all.
- */
-static PaxosCellState
-give_up(int number)
-{
-	PaxosCellState state;
-
-	LWLockAcquire(paxos_queue_lock, LW_EXCLUSIVE);
-	state = paxos_queue->cells[number].state;
-	if (state != PAXOS_CELL_DONE && state != PAXOS_CELL_TURN)
-		paxos_cell_release(number);
-	LWLockRelease(paxos_queue_lock);
-	return state;
-}
-
-/*
- * False if the learner has not waited for it.  It is not woken: it has nothing to do
- * before the transaction has ended.
- */
+/* False if the learner has withdrawn the turn.  It is not woken, because it has nothing to do until the transaction ends. */
 static bool
 take_turn(int number)
 {
@@ -415,13 +280,6 @@ paxos_queue_end_turn(void)
 		paxos_cell_release(number);
 	LWLockRelease(paxos_queue_lock);
 	paxos_wake_learner();
-}
-
-static px_usec
-deadline_from(px_usec start)
-{
-	return paxos_statement_timeout_ms == 0 ? 0
-										   : start + (px_usec) paxos_statement_timeout_ms * 1000;
 }
 
 static bool
@@ -451,11 +309,7 @@ take_answer(int number, Submitted what, const pg_uuid_t *request_id, Size *resul
 	PaxosReplyKind reply;
 	char *result = NULL;
 
-	/*
-	 * A cancel request that came with the answer came too late: left alone, the
-	 * next CHECK_FOR_INTERRUPTS() would say "canceled", which from here means
-	 * "never sent", of a command that has been decided.
-	 */
+	/* A cancellation is too late now.  Its error would tell the client that the command was never sent. */
 	paxos_cancel_postpone();
 
 	reply = cell->reply;
@@ -465,7 +319,7 @@ take_answer(int number, Submitted what, const pg_uuid_t *request_id, Size *resul
 		paxos_command_decided = what == COMMAND;
 		if (paxos_command_decided)
 			paxos_doomed_decided();
-		/* for want of memory here it has not failed either */
+		/* An ordinary error for lack of memory would suggest that the command has failed. */
 		result = palloc_extended(cell->len + 1, MCXT_ALLOC_HUGE | MCXT_ALLOC_NO_OOM);
 		if (result != NULL)
 		{
@@ -483,7 +337,7 @@ take_answer(int number, Submitted what, const pg_uuid_t *request_id, Size *resul
 	RESUME_INTERRUPTS();
 
 	if (reply == PAXOS_REPLY_NO_MEMBER)
-		raise_no_member("The command did not take effect and never will.");
+		paxos_raise_no_member("The command did not take effect and never will.");
 	if (reply == PAXOS_REPLY_NEVER)
 		ereport(ERROR,
 				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
@@ -508,10 +362,7 @@ take_answer(int number, Submitted what, const pg_uuid_t *request_id, Size *resul
 	return result;
 }
 
-/*
- * It is numbered, and its session stands in the way of an earlier slot: it gives back what it has
- * locked, and hears of the set when the log has come there.  False: it has its turn, or an answer.
- */
+/* Leaves a numbered set to the learner, so that the session can release locks that block an earlier slot.  False: too late. */
 static bool
 leave_set(int number)
 {
@@ -542,11 +393,11 @@ copy_command(PaxosCell *cell, const char *command, Size len, dsa_pointer *bytes)
 	return true;
 }
 
-/* The patience is with a cluster that decides nothing, not with its work. */
+/* The timeout is meant for a cluster that decides nothing, and not for a learner that is busy. */
 static bool
 extends_timeout(Submitted what)
 {
-	return (what == DEFINITION || paxos_row_locks == PAXOS_LOCKS_CLUSTER) && may_wait_on();
+	return (what == DEFINITION || paxos_row_locks == PAXOS_LOCKS_CLUSTER) && paxos_may_wait_on();
 }
 
 /* Half of the memory is left for urgent commands, results, and what other nodes forward. */
@@ -676,7 +527,7 @@ stays_for_outcome(Submitted what, PaxosCellState state, px_usec start)
 		   paxos_now_us() < start + STAY_US;
 }
 
-/* What becomes of it.  start: when it was sent; time counts from then on. */
+/* The timeout counts from 'start', when the command was sent. */
 static char *
 await_outcome(Submitted what, px_usec start, const pg_uuid_t *request_id, Size *result_len,
 			  px_slot *decided_at)
@@ -754,10 +605,7 @@ await_outcome(Submitted what, px_usec start, const pg_uuid_t *request_id, Size *
 	if (what == SET_PART && state == PAXOS_CELL_NUMBERED)
 		state = PAXOS_CELL_QUEUED;
 
-	/*
-	 * Made to give way.  Not sent, or one of its keys is among those of what it made
-	 * way for, which stands at an earlier slot: then it has lost for certain.
-	 */
+	/* The learner has ended the transaction.  Its set has certainly failed if it is unsent, or conflicts with the earlier slot. */
 	if (!is_command(what) &&
 		((state == PAXOS_CELL_QUEUED && paxos_is_doomed() != PAXOS_NOT_DOOMED) ||
 		 (state == PAXOS_CELL_NUMBERED && paxos_is_doomed() == PAXOS_DOOMED_LOST)))
@@ -765,10 +613,7 @@ await_outcome(Submitted what, px_usec start, const pg_uuid_t *request_id, Size *
 
 	if (state == PAXOS_CELL_QUEUED)
 	{
-		/*
-		 * Withdrawn before it was numbered: it never takes effect, and an
-		 * ordinary cancel says just that.
-		 */
+		/* It was withdrawn before it was numbered, so it never takes effect. */
 		RESUME_INTERRUPTS();
 		CHECK_FOR_INTERRUPTS();
 		raise_not_sent();
@@ -882,7 +727,7 @@ void
 paxos_submit_part_ahead(const char *command, Size len)
 {
 	enqueue(command, len, SET_PART, false);
-	part_ahead = true;
+	paxos_part_ahead = true;
 }
 
 char *
@@ -890,9 +735,9 @@ paxos_submit_part_answer(Size *result_len)
 {
 	px_slot decided_at;
 
-	if (!part_ahead)
+	if (!paxos_part_ahead)
 		return NULL;
-	part_ahead = false;
+	paxos_part_ahead = false;
 	return await_outcome(SET_PART, paxos_now_us(), NULL, result_len, &decided_at);
 }
 
@@ -935,7 +780,7 @@ paxos_submit_and_leave(const char *command, Size len, bool decided)
 	else
 		done = cell->state != PAXOS_CELL_QUEUED;
 
-	/* What has no leader to go to stays: this session may be idle until long after there is one. */
+	/* Without a leader the command stays queued, because this session may be idle when there is one. */
 	if (cell->state == PAXOS_CELL_QUEUED)
 		cell->abandoned = true;
 	else
@@ -949,254 +794,4 @@ bool
 paxos_submit_is_queued(void)
 {
 	return look(PaxosMyProcNumber()) == PAXOS_CELL_QUEUED;
-}
-
-/*
- * Wait for the cell, which is on its way to WAIT_APPLIED or there, to be DONE, and
- * return the state it was in last.  If that is another, it has been given up.
- */
-static PaxosCellState
-await_read(int number, px_usec deadline, bool outlasts_learner)
-{
-	bool waits = paxos_waits_begin(PAXOS_WAIT_CELL, 0);
-	PaxosCellState state;
-
-	while ((state = look(number)) != PAXOS_CELL_DONE)
-	{
-		if (outlasts_learner && state == PAXOS_CELL_WAIT_APPLIED && deadline != 0 &&
-			paxos_now_us() >= deadline && may_wait_on())
-			deadline = deadline_from(paxos_now_us());
-		if (is_terminating() || QueryCancelPending || (deadline != 0 && paxos_now_us() >= deadline))
-		{
-			state = give_up(number);
-			break;
-		}
-		sleep_until(deadline, paxos_wait_event(&read_event, "PaxosReadIndex"));
-	}
-	paxos_waits_end(waits);
-	return state;
-}
-
-/* The answer to a read that is DONE; PAXOS_REPLY_RESULT: '*target' is applied here. */
-static PaxosReplyKind
-take_read(int number, px_slot *target)
-{
-	PaxosCell *cell = &paxos_queue->cells[number];
-	PaxosReplyKind reply = cell->reply;
-
-	*target = cell->target;
-	LWLockAcquire(paxos_queue_lock, LW_EXCLUSIVE);
-	paxos_cell_release(number);
-	LWLockRelease(paxos_queue_lock);
-	RESUME_INTERRUPTS();
-	return reply;
-}
-
-/* A read that is given up has done nothing: an ordinary cancel will do. */
-static px_slot
-wait_for_read(int number, px_usec deadline)
-{
-	/* One server would be slow while it builds an index, but it would not fail. */
-	PaxosCellState state = await_read(number, deadline, paxos_session_uses_cluster());
-	px_slot target;
-
-	if (state != PAXOS_CELL_DONE)
-	{
-		const char *why;
-
-		RESUME_INTERRUPTS();
-		if (!ProcDiePending && paxos_doomed_canceled())
-			paxos_doomed_raise();
-		CHECK_FOR_INTERRUPTS();
-		why = why_stuck();
-		if (state == PAXOS_CELL_WAIT_APPLIED)
-			ereport(
-				ERROR,
-				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
-				 errmsg("this node did not catch up within %d ms", paxos_statement_timeout_ms),
-				 errdetail(
-					 "%s",
-					 why != NULL
-						 ? why
-						 : "The read must wait until this node has applied what was acknowledged before it."),
-				 errhint(
-					 "See paxos.status for the lag of this node, and paxos.statement_timeout.")));
-		ereport(
-			ERROR,
-			(errcode(ERRCODE_CANNOT_CONNECT_NOW),
-			 errmsg("linearizable read was not confirmed within %d ms", paxos_statement_timeout_ms),
-			 errdetail("%s", paxos_why_undecided()),
-			 errhint("See paxos.members for the members that this node can reach, and "
-					 "paxos.statement_timeout.  With paxos.read_consistency = local a SELECT reads "
-					 "what this node has applied so far.")));
-	}
-
-	if (take_read(number, &target) != PAXOS_REPLY_RESULT)
-		raise_no_member("What was acknowledged before the read may be missing here.");
-	return target;
-}
-
-/* Its cell, with interrupts held off.  The read ends with the read index or with the mark, whichever is applied first. */
-static int
-begin_read(px_slot mark)
-{
-	int number = my_cell();
-
-	HOLD_INTERRUPTS();
-	LWLockAcquire(paxos_queue_lock, LW_EXCLUSIVE);
-	paxos_queue->cells[number].generation++;
-	paxos_queue->cells[number].mark = mark;
-	paxos_cell_move(number, PAXOS_CELL_READ_WANTED);
-	pg_memory_barrier();
-	if (mark != 0 && pg_atomic_read_u64(&paxos_queue->applied) >= mark)
-		paxos_cell_wait_applied(number, mark);
-	LWLockRelease(paxos_queue_lock);
-	paxos_wake_proposer();
-	return number;
-}
-
-px_slot
-paxos_wait_read_index(void)
-{
-	px_usec deadline = deadline_from(paxos_now_us());
-
-	paxos_require_member();
-	return wait_for_read(begin_read(0), deadline);
-}
-
-px_slot
-paxos_wait_up_to_date(void)
-{
-	px_slot mark;
-	PaxosLeaseCover cover;
-
-	paxos_require_member();
-	cover = paxos_read_lease_use(&mark);
-	if (cover != PAXOS_LEASE_COVERS)
-		mark = wait_for_read(begin_read(cover == PAXOS_LEASE_PENDING ? mark : 0),
-							 deadline_from(paxos_now_us()));
-	else if (pg_atomic_read_u64(&paxos_queue->applied) < mark)
-		paxos_wait_applied(mark);
-	paxos_missed_node_is_current();
-	return mark;
-}
-
-px_slot
-paxos_wait_for_mark(px_slot mark)
-{
-	if (pg_atomic_read_u64(&paxos_queue->applied) < mark)
-		mark = wait_for_read(begin_read(mark), deadline_from(paxos_now_us()));
-	paxos_missed_node_is_current();
-	return mark;
-}
-
-/* Its cell, with interrupts held off; -1: nothing to wait for. */
-static int
-begin_wait_applied(px_slot upto)
-{
-	int number;
-
-	if (pg_atomic_read_u64(&paxos_queue->applied) >= upto)
-		return -1;
-	number = my_cell();
-
-	HOLD_INTERRUPTS();
-	LWLockAcquire(paxos_queue_lock, LW_EXCLUSIVE);
-	paxos_queue->cells[number].generation++;
-	paxos_cell_wait_applied(number, upto);
-	LWLockRelease(paxos_queue_lock);
-	return number;
-}
-
-void
-paxos_wait_applied(px_slot upto)
-{
-	px_usec deadline = deadline_from(paxos_now_us());
-	int number;
-
-	paxos_require_member();
-	number = begin_wait_applied(upto);
-	if (number >= 0)
-		(void) wait_for_read(number, deadline);
-}
-
-static bool
-read_in_time(int number, px_usec deadline)
-{
-	px_slot target;
-
-	if (await_read(number, deadline, false) == PAXOS_CELL_DONE)
-		return take_read(number, &target) == PAXOS_REPLY_RESULT;
-	RESUME_INTERRUPTS();
-	CHECK_FOR_INTERRUPTS();
-	return false;
-}
-
-bool
-paxos_applied_in_time(px_slot upto, px_usec deadline)
-{
-	int number;
-
-	paxos_require_member();
-	number = begin_wait_applied(upto);
-	return number < 0 || read_in_time(number, deadline);
-}
-
-bool
-paxos_up_to_date_in_time(px_usec deadline)
-{
-	px_slot mark;
-	PaxosLeaseCover cover = paxos_read_lease_use(&mark);
-	int number;
-
-	if (cover != PAXOS_LEASE_COVERS)
-		return read_in_time(begin_read(cover == PAXOS_LEASE_PENDING ? mark : 0), deadline);
-	number = begin_wait_applied(mark);
-	return number < 0 || read_in_time(number, deadline);
-}
-
-bool
-paxos_caught_up_in_time(px_usec deadline)
-{
-	paxos_require_member();
-	return read_in_time(begin_read(0), deadline);
-}
-
-bool
-paxos_poll_read_index(void)
-{
-	static uint64 asked = 0; /* the generation of its cell */
-	int number = PaxosMyProcNumber();
-	PaxosCellState state = look(number);
-	px_slot target;
-
-	if (state == PAXOS_CELL_DONE && paxos_queue->cells[number].generation == asked)
-	{
-		HOLD_INTERRUPTS();
-		return take_read(number, &target) == PAXOS_REPLY_RESULT;
-	}
-	if (state == PAXOS_CELL_FREE || state == PAXOS_CELL_DONE)
-	{
-		asked = paxos_queue->cells[begin_read(0)].generation;
-		RESUME_INTERRUPTS();
-	}
-	return false;
-}
-
-bool
-paxos_queue_fresh(px_usec since, px_slot *index)
-{
-	bool fresh;
-
-	LWLockAcquire(paxos_queue_lock, LW_SHARED);
-	*index = paxos_queue->fresh_index;
-	fresh = paxos_queue->fresh_at != 0 && paxos_queue->fresh_at >= since;
-	LWLockRelease(paxos_queue_lock);
-	return fresh;
-}
-
-px_slot
-paxos_queue_defined(void)
-{
-	return pg_atomic_read_u64(&paxos_queue->defined);
 }

@@ -1,6 +1,6 @@
 /*
  * wait.h
- *	  What a session sends to the log and waits for (session/wait.c).
+ *	  What a session sends to the log and waits for (session/wait.c, session/read_wait.c).
  */
 #ifndef PAXOS_SESSION_WAIT_H
 #define PAXOS_SESSION_WAIT_H

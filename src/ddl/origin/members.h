@@ -1,7 +1,6 @@
 /*
  * members.h
- *	  Before a statement is sent, the other members are asked whether they can
- *	  carry it out.
+ *	  Before a statement is sent, the other members are asked whether they can execute it (ddl/origin/members.c).
  */
 #ifndef PAXOS_DDL_ORIGIN_MEMBERS_H
 #define PAXOS_DDL_ORIGIN_MEMBERS_H
@@ -14,7 +13,7 @@
 /*
  * Ask every other member that can be reached whether it could create this: a
  * table (table_id 0) with its own name first and those of its keys' indexes, or
- * an index of that table.  55000 if one could not (ddl/origin/members.c).
+ * an index of that table.  55000 if one could not.
  */
 extern void paxos_ddl_ask_members(const char *schema, const char *owner, int64 table_id,
 								  List *names);
@@ -32,25 +31,19 @@ extern void paxos_ddl_ask_extensions(List *extensions);
 /* The same of collations in pg_catalog, by OID.  The list can be empty. */
 extern void paxos_ddl_ask_collations(List *collations);
 
-/* 55000 if a member that can be reached lacks one of these roles (ddl/origin/members.c). */
+/* 55000 if a member that can be reached lacks one of these roles. */
 extern void paxos_ddl_ask_roles(List *roles);
-
-/* Does a type, of this node alone, have the name that a table's row type would need? */
-extern bool paxos_ddl_type_in_the_way(const char *name, Oid nsp);
 
 /* Refuses (55000) if one of these roles, by name, is a superuser on another member. */
 extern void paxos_ddl_ask_namesakes(List *roles);
 
-/* Calls a function of schema paxos on the members that respond.  Returns false if one of them does. */
+/* Calls a function of schema paxos on the members that respond.  Returns false if it does so on one of them. */
 extern bool paxos_ddl_all_answer_true(const char *function);
 
-/* 55000 if the query, in which $4 is the name of a role, returns an objection on some member. */
-extern void paxos_ddl_ask_about_role(const char *query, const char *role, const char *hint);
-
-/* The same with any text as $4. */
+/* 55000 if the query, in which $4 is the argument, returns an objection on some member. */
 extern void paxos_ddl_ask(const char *query, const char *argument, const char *hint);
 
-/* The same if the query has no objection in this transaction.  What its earlier DDL has removed is none elsewhere. */
+/* The same, but it ignores an objection that earlier DDL of this transaction has removed. */
 extern void paxos_ddl_ask_for_same(const char *query, const char *argument, const char *hint);
 
 /* Without an error: the first answer that is not null, behind the name of its member; or NULL.  The query has all four parameters. */

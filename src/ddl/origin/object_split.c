@@ -12,7 +12,7 @@
  *	- CREATE OPERATOR CLASS, which creates a family if it names none.
  *	- DROP SCHEMA with extensions in it (extensions/schema.c).
  *
- * Not its business: executing the parts.  Each is routed like any statement (hooks/guard.c).
+ * Not its business: executing the parts.  Each is routed like any statement (hooks/route.c).
  *
  * No state.
  */

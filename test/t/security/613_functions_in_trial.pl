@@ -1,5 +1,5 @@
 # The default of a new column is computed while the statement is tried.  Its functions read, lock and set sequences as
-# they do in a query (paxos_runs_replicated_ddl() in src/base/trial.c).
+# they do in a query (paxos_runs_replicated_ddl() in src/base/powers.c).
 use strict;
 use warnings;
 use PaxosCluster;

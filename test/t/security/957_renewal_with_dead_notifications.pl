@@ -1,5 +1,5 @@
 # An old snapshot keeps delivered notifications in their table, and any role can send millions.  The notifier must renew
-# leases while it passes over them (notify/notifier.c).
+# leases while it passes over them (notify/deliver.c).
 # Takes long
 use strict;
 use warnings;
