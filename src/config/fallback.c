@@ -6,7 +6,8 @@
  * a server that is down cannot be told a better value.  So the postmaster of a failed start takes back the shared settings that
  * have changed since the last successful one.  That needs no paxosctl: the next start works, whoever makes it.
  *
- * The cause of the failure is not known, so all of them are taken back.  They count as rejected until one gets a new version.
+ * The cause of the failure is not known, so all of them are taken back, except those of sessions (server.c).  They count as
+ * rejected until one gets a new version.
  *
  * State: three files.  The first two have a line for each change: the former line of postgresql.auto.conf, or only the name.
  *

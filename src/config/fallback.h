@@ -5,7 +5,7 @@
 #ifndef PAXOS_CONFIG_FALLBACK_H
 #define PAXOS_CONFIG_FALLBACK_H
 
-/* Before a shared setting is changed in postgresql.auto.conf. */
+/* Before a shared setting that can fail a start is changed in postgresql.auto.conf. */
 extern void paxos_fallback_remember(const char *name);
 
 /* For the postmaster, as early as possible.  Further calls do nothing. */

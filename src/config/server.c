@@ -10,6 +10,7 @@
 
 #include "access/table.h"
 #include "access/xact.h"
+#include "catalog/pg_type.h"
 #include "common/string.h"
 #include "funcapi.h"
 #include "miscadmin.h"
@@ -31,6 +32,7 @@
 #include "config/rules.h"
 #include "config/server.h"
 #include "config/watch.h"
+#include "ddl/deparse/query.h"
 #include "net/connection.h"
 #include "tables/table.h"
 
@@ -75,6 +77,17 @@ arguments_for(const char *name, char *value)
 	return arguments;
 }
 
+/* The others are for sessions.  Taking one back would not help a start, and could change the results of queries. */
+static bool
+can_fail_start(const char *name)
+{
+	const char *query =
+		"SELECT name FROM pg_settings WHERE name = $1 AND context IN ('postmaster', 'sighup')";
+
+	return paxos_ddl_texts(query, 1, &(Oid){TEXTOID}, &(Datum){CStringGetTextDatum(name)}, NULL) !=
+		   NIL;
+}
+
 /* paxos.alter_system(name, value, only_check): the statement is not allowed in a function. */
 Datum
 paxos_sql_alter_system(PG_FUNCTION_ARGS)
@@ -105,7 +118,8 @@ paxos_sql_alter_system(PG_FUNCTION_ARGS)
 		paxos_preload_check(ExtractSetVariableArgs(set));
 	if (!PG_GETARG_BOOL(2))
 	{
-		paxos_fallback_remember(set->name);
+		if (can_fail_start(set->name))
+			paxos_fallback_remember(set->name);
 		AlterSystemSetConfigFile(statement);
 	}
 	PG_RETURN_VOID();

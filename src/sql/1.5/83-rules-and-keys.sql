@@ -30,14 +30,13 @@ $$;
 
 -- Rules for nodes and for standbys can differ between servers.  So can those that no login reaches: a repeated one, and those
 -- after a rule that matches everything.  Options can have passwords, so only their digest is returned.
-CREATE FUNCTION paxos.client_rules(OUT rule text, OUT options text, OUT needs_certificate boolean, OUT error text, OUT is_loaded boolean)
+CREATE FUNCTION paxos.client_rules(OUT rule text, OUT options text, OUT error text, OUT is_loaded boolean)
 RETURNS SETOF record
 LANGUAGE sql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
     WITH rules AS (
         SELECT r.*, concat_ws(' ', type, array_to_string(database, ','), array_to_string(user_name, ','), address, netmask) AS matches
         FROM pg_hba_file_rules() WITH ORDINALITY r)
     SELECT matches || ' ' || auth_method, encode(sha256(convert_to(coalesce(options::text, ''), getdatabaseencoding())), 'hex'),
-        auth_method = 'cert' OR coalesce(options::text ~ 'clientcert=', false),
         CASE WHEN type IS NULL THEN concat_ws(': ', 'line ' || line_number, error) END,
         (pg_stat_file(current_setting('hba_file'))).modification <= pg_conf_load_time()
     FROM rules r
@@ -50,13 +49,15 @@ LANGUAGE sql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS 
 $$;
 COMMENT ON FUNCTION paxos.client_rules IS 'the rules for clients in pg_hba.conf, its errors, and whether it is unchanged since the last reload';
 
-CREATE FUNCTION paxos.certificates(OUT trusted text, OUT node text, OUT due text)
+CREATE FUNCTION paxos.certificates(OUT trusted text, OUT node text, OUT due text, OUT admit_clients boolean)
 LANGUAGE sql VOLATILE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
     SELECT pg_read_file('paxosctl/ca.crt', 0, 1000000, true),
         substring(pg_read_file('paxosctl/node.pem', 0, 1000000, true) FROM '-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----\s'),
-        nullif(pg_read_file('paxosctl/due', 0, 1000000, true), '')
+        nullif(pg_read_file('paxosctl/due', 0, 1000000, true), ''),
+        EXISTS (SELECT FROM pg_hba_file_rules WHERE (auth_method = 'cert' OR options::text ~ 'clientcert=')
+            AND (user_name <> '{paxos_node}' OR 'replication' = ANY (database)))
 $$;
-COMMENT ON FUNCTION paxos.certificates IS 'the authorities that this server trusts, its own certificate, and why a new authority is due';
+COMMENT ON FUNCTION paxos.certificates IS 'the authorities that this server trusts, its own certificate, why a new authority is due, and whether clients or standbys log in with certificates';
 
 CREATE FUNCTION paxos.store_keys(file text, contents text) RETURNS void
 LANGUAGE C VOLATILE AS 'MODULE_PATHNAME', 'paxos_sql_store_keys';

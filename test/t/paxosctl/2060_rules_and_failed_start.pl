@@ -107,20 +107,21 @@ is(admits($n4), 'y', 'so does a new one');
 
 my $too_long = 'x' x 300;
 sub config { my (@arguments) = @_; return ctl_ok($n1, [ 'config', @arguments ], "config $arguments[0] $arguments[1]") }
-config(qw(set work_mem 5MB));
+config(qw(set checkpoint_timeout 6min));
 $_->restart for $n2, $n3;
 $_->poll_sql('SELECT can_write FROM paxos_health()', 't') for $n2, $n3;
-config(@$_) for [qw(set work_mem 6MB)], [qw(set work_mem 7MB)], [qw(set logging_collector on)], [ qw(set log_filename), $too_long ];
+config(@$_) for [qw(set checkpoint_timeout 7min)], [qw(set checkpoint_timeout 8min)], [qw(set timezone Asia/Tokyo)],
+  [qw(set logging_collector on)], [ qw(set log_filename), $too_long ];
 $n2->sql('ALTER SYSTEM SET random_page_cost = 3');
 like(paxosctl($n1, ['status'])->{out}, qr/^Member "node2" needs a restart for logging_collector\.$/m, 'status shows a pending restart');
 ok(paxosctl($n1, [qw(status --json)])->{json}{members}[1]{needs_restart}, '... also as JSON');
 
-my $values = q{SELECT string_agg(current_setting(name), ' ') FROM unnest('{work_mem,logging_collector,random_page_cost}'::text[]) name};
+my $values = q{SELECT string_agg(current_setting(name), ' ') FROM unnest('{checkpoint_timeout,timezone,logging_collector,random_page_cost}'::text[]) name};
 $n2->stop;
 isnt(finish_program(start_program($n2, [ qw(pg_ctl start -l), $n2->logfile ]))->{code}, 0, 'a server does not start');
 like(slurp($n2->logfile), qr/"log_filename" has its former value again/, '... and says what it has done');
 $n2->start;
-is($n2->sql($values), '5MB off 3', 'the next start has the last shared values that worked, and its own');
+is($n2->sql($values), '6min Asia/Tokyo off 3', 'the next start has the last shared values that worked, those of sessions, and its own');
 my $alarm = q{SELECT detail FROM paxos.alarms WHERE alarm = 'setting not adopted'};
 PaxosCluster::poll('the alarm', sub { $n2->sql($alarm) =~ /log_filename/ });
 like(paxosctl($n1, [qw(config show)])->{out}, qr/node2 has not adopted log_filename: the server did not start/, 'which is reported');
@@ -130,7 +131,7 @@ unlike(slurp($n2->datadir . '/postgresql.auto.conf'), qr/xxx/, 'the value is not
 ctl_fails($n3, ['restart'], 1, qr/did not start.*running again with its former configuration/s, 'restart starts the server a second time');
 PaxosCluster::poll('the alarm', sub { $n3->sql($alarm) =~ /log_filename/ });
 config(@$_) for [qw(reset log_filename)], [qw(reset logging_collector)];
-$_->poll_sql("SELECT NOT EXISTS ($alarm) AND current_setting('work_mem') = '7MB'") for $n2, $n3;
+$_->poll_sql("SELECT NOT EXISTS ($alarm) AND current_setting('checkpoint_timeout') = '8min'") for $n2, $n3;
 pass('after a correction, the other values return');
 
 # ---- archiving ----

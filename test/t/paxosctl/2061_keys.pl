@@ -87,14 +87,24 @@ $holder->close;
 $n1->fails(q{SELECT paxos.store_keys('../PG_VERSION', '')}, '22023', qr/not a file of paxosctl/, 'another file');
 ctl_ok($n1, [ qw(config set pg_hba), 'hostssl app web all cert' ], 'clients get certificates');
 ctl_fails($n1, ['rekey'], 1, qr/Clients log in with certificates.*--force/s, '... which might be of this authority');
+ctl_ok($n1, [ qw(config set pg_hba), 'hostssl replication standby all cert' ], 'so does a standby');
+ctl_fails($n1, ['rekey'], 1, qr/Clients log in with certificates/, '... which counts as a client');
 ctl_ok($n1, [qw(config reset pg_hba)], 'reset');
 
 # ---- a run that stops in the second round ----
 
-my $obstacle = $n3->datadir . '/paxosctl/node.pem.paxos-new';
+my $obstacle = $n3->datadir . '/paxosctl/ca.key.paxos-new';
 mkdir $obstacle or die "$obstacle: $!\n";
 ctl_fails($n1, ['rekey'], 1, qr/"node3" could not be replaced/, 'a run fails');
 rmdir $obstacle;
+my $hba = $n1->datadir . '/pg_hba.conf';
+my $lines = slurp($hba);
+spew($hba, "host all paxos_node all reject\n$lines");
+$n1->reload;
+my $advice = PaxosCluster::poll('a refused login', sub { my $out = paxosctl($n3, ['doctor'])->{out}; $out =~ /rejects connection|has replaced the keys/ && $out });
+unlike($advice, qr/leave --force/, 'a member that still has the former key is not told to leave when another refuses it');
+spew($hba, $lines);
+$n1->reload;
 $n3->restart;
 ok(PaxosCluster::poll('one problem', sub { my $out = paxosctl($n1, ['doctor'])->{out}; $out =~ /\Acluster: needs new keys: .* has not finished\n.*\z/ or die "$out\n" }),
 	'the members still log in to each other, and doctor knows what is left');

@@ -9,6 +9,7 @@
 
 #include "certificate.h"
 #include "due.h"
+#include "files.h"
 #include "fixes.h"
 #include "handshake.h"
 #include "report.h"
@@ -78,7 +79,21 @@ check_keys_due(const Cluster *cluster)
 	}
 }
 
-/* Its chain has this server's authority, but not in the first place. */
+/* After an interrupted replacement, a member can have the former key and trust the next one. */
+static bool
+is_newer(const Certificates *presented, EVP_PKEY *key)
+{
+	Certificates *trusted = parse_certificates(read_file(AUTHORITY_CERTIFICATE_FILE));
+
+	for (int i = 0; i < sk_X509_num(trusted); i++)
+	{
+		if (is_signed_with(sk_X509_value(presented, 0),
+						   X509_get0_pubkey(sk_X509_value(trusted, i))))
+			return false;
+	}
+	return position_of_key(presented, key) > 1;
+}
+
 const Member *
 member_with_newer_keys(const Cluster *cluster)
 {
@@ -88,7 +103,7 @@ member_with_newer_keys(const Cluster *cluster)
 	{
 		if (key != NULL && is_managed(m) && !m->self && m->session == NULL &&
 			(m->error == NULL || strstr(m->error, "timeout") == NULL) &&
-			position_of_key(shake_hands(m->address).chain, key) > 1)
+			is_newer(shake_hands(m->address).chain, key))
 			return m;
 	}
 	return NULL;

@@ -83,8 +83,7 @@ who_could_fail(const Cluster *cluster)
 	{
 		if (query_value(m->conn, "SELECT 1 " CLAIMED_INVITATIONS, NO_PARAMETERS) != NULL)
 			return format("A server is joining with a token of member \"%s\".", m->name);
-		if (query_is_true(m->conn, "SELECT bool_or(needs_certificate) FROM paxos.client_rules()",
-						  NO_PARAMETERS))
+		if (field_is_true(certificates_of(m->conn), 0, "admit_clients"))
 			return "Clients log in with certificates.  Those that the cluster's authority has signed "
 				   "would become invalid.";
 	}
