@@ -38,7 +38,7 @@
 #include "hooks/call_rewrite.h"
 #include "hooks/chains.h"
 #include "hooks/client_message.h"
-#include "hooks/guard.h"
+#include "hooks/dispatch.h"
 #include "hooks/login_triggers.h"
 #include "hooks/row_version.h"
 #include "hooks/transaction.h"
@@ -66,7 +66,7 @@
 #include "row_locks/manager.h"
 #include "sequences/calls.h"
 #include "sequences/counter.h"
-#include "server/standing.h"
+#include "server/status.h"
 #include "server/whole.h"
 #include "session/doomed.h"
 #include "session/draining.h"
@@ -159,7 +159,7 @@ shmem_request(void)
 	RequestAddinShmemSpace(paxos_deadlock_shmem_size());
 	RequestAddinShmemSpace(paxos_watchdog_shmem_size());
 	RequestAddinShmemSpace(paxos_hold_off_shmem_size());
-	RequestAddinShmemSpace(paxos_mark_shmem_size());
+	RequestAddinShmemSpace(paxos_closed_shmem_size());
 	RequestAddinShmemSpace(paxos_group_shmem_size());
 	paxos_places_shmem_request();
 	paxos_listing_shmem_request();
@@ -234,7 +234,7 @@ attach(void)
 	paxos_deadlock_shmem_init();
 	paxos_watchdog_shmem_init();
 	paxos_hold_off_shmem_init();
-	paxos_mark_shmem_init();
+	paxos_closed_shmem_init();
 	paxos_group_shmem_init();
 	paxos_wait_exchange_shmem_init();
 	paxos_counter_shmem_init();
@@ -584,7 +584,7 @@ _PG_init(void)
 	paxos_stalled_client_install();
 
 	paxos_session_preload_install();
-	paxos_guard_install();
+	paxos_dispatch_install();
 	paxos_keyed_install();
 	paxos_replaced_install();
 	paxos_own_reads_install();
@@ -596,5 +596,5 @@ _PG_init(void)
 	for (int i = 0; i < paxos_n_clusters * PAXOS_WORKERS; i++)
 		register_worker(i / PAXOS_WORKERS, i % PAXOS_WORKERS);
 	if (paxos_n_places > 0)
-		register_worker(PAXOS_ROOT, PAXOS_STEWARD);
+		register_worker(PAXOS_ROOT, PAXOS_LAUNCHER);
 }

@@ -214,7 +214,8 @@ paxos_check_sender(const pg_uuid_t *cluster, int32 version, int32 sender, bool *
 	LWLockAcquire(paxos_identity_lock, LW_SHARED);
 	membership = paxos_shared->membership;
 	own = paxos_shared->cluster_id;
-	superseded = membership == PAXOS_FENCED && paxos_shared->fenced_kind == PAXOS_ALARM_SUPERSEDED;
+	superseded =
+		membership == PAXOS_QUARANTINED && paxos_shared->quarantine_kind == PAXOS_ALARM_SUPERSEDED;
 	LWLockRelease(paxos_identity_lock);
 
 	if (membership < PAXOS_FORMING)
@@ -246,7 +247,7 @@ paxos_check_sender(const pg_uuid_t *cluster, int32 version, int32 sender, bool *
 	 * its next message, perhaps before a worker has fenced the node.
 	 */
 	if (may_vote != NULL)
-		*may_vote = membership != PAXOS_FENCED &&
+		*may_vote = membership != PAXOS_QUARANTINED &&
 					((enableFsync && fullPageWrites) || paxos_allow_unsafe_fsync);
 	return (px_node) sender;
 }

@@ -14,7 +14,7 @@
 /*
  * Every function of a peer begins so: arguments 0, 1, 2 are cluster, protocol
  * version and sender.  Raises an error for a stranger; returns the sender.
- * *may_vote: this node is a member in good standing.
+ * *may_vote: this node is an active member.
  */
 extern px_node paxos_peer_check(FunctionCallInfo fcinfo, bool *may_vote);
 

@@ -72,7 +72,7 @@ paxos_answer_failure_question(FunctionCallInfo fcinfo)
 	uint64 question = (uint64) (-1 - PG_GETARG_INT64(ARG_QUESTION));
 	uint32 command = (uint32) question;
 	int ordered_sqlstate = (int) (question >> 32);
-	px_standing standing = {.witness = paxos_witness};
+	px_failure_status status = {.witness = paxos_witness};
 	PaxosFailureRecord record;
 	PaxosFailureRecord earlier;
 	px_stance stance;
@@ -105,25 +105,25 @@ paxos_answer_failure_question(FunctionCallInfo fcinfo)
 	 * truncated, so a failed command is never reported as applied.
 	 */
 	LWLockAcquire(paxos_learner_lock, LW_SHARED);
-	standing.durable = paxos_shared->durable;
-	standing.applied = paxos_shared->applied;
-	standing.failing = paxos_shared->failure.failing_slot == slot;
+	status.durable = paxos_shared->durable;
+	status.applied = paxos_shared->applied;
+	status.failing = paxos_shared->failure.failing_slot == slot;
 	overruled = paxos_shared->failure.overruled;
 	LWLockRelease(paxos_learner_lock);
 	paxos_failure_record_read(slot, command, &record, &earlier);
-	standing.record = record.state;
-	standing.promised_earlier = earlier.state == PX_RECORD_PROMISED;
-	standing.truncated = paxos_acceptor_look().truncated;
+	status.record = record.state;
+	status.promised_earlier = earlier.state == PX_RECORD_PROMISED;
+	status.truncated = paxos_acceptor_look().truncated;
 
 	if (ordered_sqlstate != 0 && !paxos_witness)
 	{
 		/* The learner would not hear the order before it has come out of the command. */
-		if (standing.applied < slot && !px_record_fails(record.state))
+		if (status.applied < slot && !px_record_fails(record.state))
 			paxos_running_bar((PaxosCommandPlace){slot, command});
 		pass_order_to_learner(slot, command, ordered_sqlstate);
 	}
 
-	stance = px_failure_stance(&standing, slot);
+	stance = px_failure_stance(&status, slot);
 	if (stance == PX_STANCE_EARLIER)
 		record = earlier;
 	values[0] = Int64GetDatum(stance);

@@ -91,7 +91,7 @@ paxos_peer_memory_compare(px_node by, uint64 incarnation, px_ballot promised, px
 	own.promised = a.promised;
 	LWLockAcquire(paxos_identity_lock, LW_SHARED);
 	own.incarnation = paxos_shared->node_incarnation;
-	fenced = paxos_shared->membership == PAXOS_FENCED;
+	fenced = paxos_shared->membership == PAXOS_QUARANTINED;
 	LWLockRelease(paxos_identity_lock);
 
 	/* one reason is enough, and the first one tells most */

@@ -9,12 +9,12 @@
 
 /*
  * Another member remembers this of us.  False if this node shows less, that is has
- * forgotten something; it has then been fenced, durably.
+ * forgotten something; it has then been quarantined, durably.
  */
 extern bool paxos_peer_memory_compare(px_node by, uint64 incarnation, px_ballot promised,
 									  px_slot accepted);
 
-/* It has met another server that said it is this node, in this incarnation: fenced
+/* It has met another server that said it is this node, in this incarnation: quarantined
  * likewise. */
 extern void paxos_peer_memory_twin(px_node by, uint64 incarnation);
 

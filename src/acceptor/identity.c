@@ -606,9 +606,9 @@ paxos_identity_doubt(const char *why)
 	LWLockAcquire(paxos_identity_lock, LW_EXCLUSIVE);
 	if (paxos_shared->membership == PAXOS_MEMBER)
 	{
-		paxos_shared->membership = PAXOS_FENCED;
-		paxos_shared->fenced_kind = kind_of_doubt(why);
-		strlcpy(paxos_shared->why_fenced, why, sizeof(paxos_shared->why_fenced));
+		paxos_shared->membership = PAXOS_QUARANTINED;
+		paxos_shared->quarantine_kind = kind_of_doubt(why);
+		strlcpy(paxos_shared->why_quarantined, why, sizeof(paxos_shared->why_quarantined));
 		paxos_shared->identity_generation++;
 	}
 	LWLockRelease(paxos_identity_lock);

@@ -17,7 +17,7 @@
  *
  * A crash: the entries are read from the file again.  A damaged one gets an empty value, like any other damaged entry:
  * it is fetched from a member, and until then this node promises nothing that concerns it (protocol.md § 4).  If the
- * node cannot tell which entries it had, the journal is *lost*, and the node is fenced (acceptor/identity.c).
+ * node cannot tell which entries it had, the journal is *lost*, and the node is quarantined (acceptor/identity.c).
  *
  * The row of paxos.journal_file names the file from before its first record until its last one has moved.  So a crash
  * at any point leaves either the file that the row names, or a row that names none.

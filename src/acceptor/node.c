@@ -71,7 +71,7 @@ static const char *const standing_names[] = {
 	[PAXOS_NO_DATABASE] = "not started", [PAXOS_NO_EXTENSION] = "no extension",
 	[PAXOS_NO_CLUSTER] = "no cluster",   [PAXOS_FORMING] = "forming",
 	[PAXOS_JOINING] = "joining",         [PAXOS_MEMBER] = "member",
-	[PAXOS_FENCED] = "fenced",           [PAXOS_REMOVED] = "removed"};
+	[PAXOS_QUARANTINED] = "fenced",      [PAXOS_REMOVED] = "removed"};
 
 /*
  * ---- the tables ----
@@ -162,7 +162,7 @@ paxos_node_load(void)
 			if (!row.begun)
 				standing = PAXOS_FORMING;
 			else if (!paxos_identity_judge(&row, &kind, why, sizeof(why)))
-				standing = PAXOS_FENCED;
+				standing = PAXOS_QUARANTINED;
 			else if (row.removed || (held.recorded && px_config_removed(&config, row.node_id)))
 				standing = PAXOS_REMOVED;
 			else if (!held.recorded || px_config_find(&config, row.node_id) < 0)
@@ -174,7 +174,7 @@ paxos_node_load(void)
 	}
 	if (standing < PAXOS_FORMING)
 		paxos_journal_unload();
-	from_base_backup = standing == PAXOS_FENCED && paxos_identity_from_base_backup(&row);
+	from_base_backup = standing == PAXOS_QUARANTINED && paxos_identity_from_base_backup(&row);
 
 	LWLockAcquire(paxos_identity_lock, LW_EXCLUSIVE);
 	previous = paxos_shared->membership;
@@ -253,12 +253,12 @@ paxos_node_load(void)
 	}
 
 	paxos_shared->membership = standing;
-	paxos_shared->fenced_kind = kind;
+	paxos_shared->quarantine_kind = kind;
 	paxos_shared->from_base_backup = from_base_backup;
 	paxos_shared->node_incarnation = row.incarnation;
 	if (standing < PAXOS_MEMBER)
 		paxos_shared->identity_judged = paxos_shared->twin_seen = false;
-	strlcpy(paxos_shared->why_fenced, why, sizeof(paxos_shared->why_fenced));
+	strlcpy(paxos_shared->why_quarantined, why, sizeof(paxos_shared->why_quarantined));
 	paxos_shared->cluster_id = row.cluster_id;
 	paxos_shared->node_id = row.node_id;
 	paxos_shared->database_oid = MyDatabaseId;
@@ -274,14 +274,14 @@ paxos_node_load(void)
 	/* one reason at a time */
 	for (int k = PAXOS_ALARM_FSYNC_OFF; k <= PAXOS_ALARM_TWIN; k++)
 	{
-		if (standing == PAXOS_FENCED && k == (int) kind)
+		if (standing == PAXOS_QUARANTINED && k == (int) kind)
 			paxos_alarm_raise(kind, 0, why);
 		else
 			(void) paxos_alarm_clear(k, 0);
 	}
 	if (previous != standing)
 	{
-		if (standing == PAXOS_FENCED)
+		if (standing == PAXOS_QUARANTINED)
 			ereport(LOG, (errmsg("paxos: this node may not vote"), errdetail("%s.", why)));
 		else if (standing >= PAXOS_FORMING)
 			ereport(LOG, (errmsg("paxos: this is node %u of cluster %s: %s", row.node_id,
@@ -309,7 +309,7 @@ paxos_node_forgotten(void)
 	/* what was found of the node that this server was: a clone is not the twin of the
 	 * one it is taken in as */
 	paxos_shared->identity_judged = paxos_shared->twin_seen = false;
-	paxos_shared->why_fenced[0] = '\0';
+	paxos_shared->why_quarantined[0] = '\0';
 	paxos_shared->identity_generation++;
 	LWLockAcquire(paxos_acceptor_lock, LW_EXCLUSIVE);
 	paxos_shared->acceptor_loaded = false;

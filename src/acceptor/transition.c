@@ -197,9 +197,9 @@ run(px_acceptor *a, px_acceptor_todo *todo)
 				px_acceptor_config(a, &paxos_staged.m.settled.config, paxos_staged.m.settled.next);
 			else if (a->config.n_members > 0)
 			{
-				px_config standing = a->config;
+				px_config current = a->config;
 
-				px_acceptor_config(a, &standing, paxos_staged.m.settled.next);
+				px_acceptor_config(a, &current, paxos_staged.m.settled.next);
 			}
 			else
 				a->config_at = paxos_staged.m.settled.next;

@@ -275,7 +275,7 @@ paxos_add_member(PG_FUNCTION_ARGS)
 									 PG_GETARG_BOOL(2), 0));
 }
 
-/* Is a member in good standing at work under this member's own address? */
+/* Is an active member at work under this member's own address? */
 static bool
 is_at_work(px_node node)
 {

@@ -55,7 +55,7 @@ why_no_member(void)
 	LWLockAcquire(paxos_identity_lock, LW_SHARED);
 	membership = paxos_shared->membership;
 	database_oid = paxos_shared->database_oid;
-	strlcpy(why, paxos_shared->why_fenced, sizeof(why));
+	strlcpy(why, paxos_shared->why_quarantined, sizeof(why));
 	LWLockRelease(paxos_identity_lock);
 
 	switch (membership)
@@ -71,7 +71,7 @@ why_no_member(void)
 			return "This node is joining its cluster.";
 		case PAXOS_REMOVED:
 			return "This node has been removed from its cluster.";
-		case PAXOS_FENCED:
+		case PAXOS_QUARANTINED:
 			return psprintf("This node is quarantined: %s.", why);
 		case PAXOS_MEMBER:
 			break;

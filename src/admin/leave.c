@@ -78,7 +78,7 @@
 #include "replicated/pins.h"
 #include "replicated/server.h"
 #include "replicated/session_preload.h"
-#include "roles/fence.h"
+#include "roles/ddl_pause.h"
 #include "roles/former.h"
 #include "roles/replicated.h"
 #include "sequences/ordered_catalog.h"
@@ -697,7 +697,7 @@ paxos_rejoin(PG_FUNCTION_ARGS)
 	LWLockAcquire(paxos_identity_lock, LW_SHARED);
 	self = paxos_shared->node_id;
 	cluster = paxos_shared->cluster_id;
-	superseded = paxos_shared->fenced_kind == PAXOS_ALARM_SUPERSEDED;
+	superseded = paxos_shared->quarantine_kind == PAXOS_ALARM_SUPERSEDED;
 	LWLockRelease(paxos_identity_lock);
 	if (superseded)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),

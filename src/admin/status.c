@@ -83,7 +83,7 @@ state_name(PaxosMembership m)
 			return "forming";
 		case PAXOS_MEMBER:
 			return "member";
-		case PAXOS_FENCED:
+		case PAXOS_QUARANTINED:
 			return "fenced";
 		case PAXOS_JOINING:
 			return "joining";
@@ -205,7 +205,7 @@ paxos_status(PG_FUNCTION_ARGS)
 	membership = paxos_shared->membership;
 	cluster_id = paxos_shared->cluster_id;
 	node_id = paxos_shared->node_id;
-	strlcpy(why, paxos_shared->why_fenced, sizeof(why));
+	strlcpy(why, paxos_shared->why_quarantined, sizeof(why));
 	config = paxos_shared->config;
 	LWLockRelease(paxos_identity_lock);
 
@@ -585,7 +585,7 @@ describe_command(StringInfo out, Oid reader, px_bytes bytes)
 			break;
 		case PAXOS_COMMAND_TXN:
 			appendStringInfoString(out, "if ");
-			describe_list(out, reader, &c.u.txn.guards);
+			describe_list(out, reader, &c.u.txn.comparisons);
 			appendStringInfoString(out, " then ");
 			describe_list(out, reader, &c.u.txn.then_ops);
 			appendStringInfoString(out, " else ");
@@ -616,7 +616,7 @@ describe_command(StringInfo out, Oid reader, px_bytes bytes)
 			appendStringInfoString(out, "members have missed DDL");
 			break;
 		case PAXOS_COMMAND_SERVER:
-			appendStringInfoString(out, c.u.server.step < PAXOS_SERVER_FENCE ||
+			appendStringInfoString(out, c.u.server.step < PAXOS_SERVER_PAUSE ||
 												c.u.server.step == PAXOS_SERVER_RENAME
 											? "databases"
 											: "order of roles");

@@ -147,14 +147,14 @@ prepare_commands(void)
 }
 
 void
-paxos_analyze_before_commit(void)
+paxos_analyze_origin_before_commit(void)
 {
 	if (analyzed != NIL || restores)
 		prepare_commands();
 }
 
 void
-paxos_analyze_at_end(bool committed)
+paxos_analyze_origin_at_end(bool committed)
 {
 	ListCell *lc;
 

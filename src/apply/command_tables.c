@@ -50,7 +50,7 @@ paxos_touched_require_order(const PaxosCommand *command)
 			require_order_of_list(&command->u.list);
 			break;
 		case PAXOS_COMMAND_TXN:
-			require_order_of_list(&command->u.txn.guards);
+			require_order_of_list(&command->u.txn.comparisons);
 			require_order_of_list(&command->u.txn.then_ops);
 			require_order_of_list(&command->u.txn.else_ops);
 			break;

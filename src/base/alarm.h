@@ -9,7 +9,7 @@
 #include "base/shmem.h"
 
 /*
- * Raise an alarm, or tell a standing one a new detail; 'subject' is the slot it is
+ * Raise an alarm, or tell an active one a new detail; 'subject' is the slot it is
  * about, 0 for none: alarms of one kind about several slots stand beside each
  * other.  Logged when it is new.
  */

@@ -142,7 +142,7 @@ paxos_count_other_users(int cluster, Oid database)
 
 		if (i == shared->proposer_procno || i == shared->learner_procno ||
 			i == shared->keeper_procno || i == shared->notifier_procno ||
-			i == shared->steward_procno || (proc->statusFlags & PROC_IS_AUTOVACUUM) != 0)
+			i == shared->launcher_procno || (proc->statusFlags & PROC_IS_AUTOVACUUM) != 0)
 			continue;
 		n += proc->databaseId == database && pid != MyProcPid && pid != peer_pids[i] &&
 			 BackendPidGetProc(pid) == proc;
@@ -229,7 +229,7 @@ paxos_workers_hold_off(int cluster, bool hold)
 			there |=
 				end_worker(paxos_lock_of(cluster, PAXOS_LWLOCK_LEARNER), &shared->notifier_procno);
 			there |=
-				end_worker(paxos_lock_of(cluster, PAXOS_LWLOCK_LEARNER), &shared->steward_procno);
+				end_worker(paxos_lock_of(cluster, PAXOS_LWLOCK_LEARNER), &shared->launcher_procno);
 			there |= end_peers(cluster);
 			if (!there)
 				break;

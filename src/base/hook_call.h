@@ -57,7 +57,7 @@ struct PaxosUtility
 	QueryEnvironment *query_env;
 	DestReceiver *dest;
 	QueryCompletion *qc;
-	bool follows_writes; /* the transaction had an ID when the statement reached the guard */
+	bool follows_writes; /* the transaction had an ID when the statement reached the dispatcher */
 };
 
 static inline PlannedStmt *
@@ -79,7 +79,7 @@ paxos_executor_pass(PaxosExecutorCall *e)
 	e->rest = rest;
 }
 
-/* What the guard has called uses paxos_utility_next() instead (base/utility.h). */
+/* What the dispatcher has called uses paxos_utility_next() instead (base/utility.h). */
 static inline void
 paxos_utility_pass(const PaxosUtility *u)
 {

@@ -38,7 +38,7 @@
 #define FILE_FORMAT 1
 #define TRANCHE "paxos places"
 
-/* PostgreSQL's default, those of the root, the steward, and some for errands. */
+/* PostgreSQL's default, those of the root, the launcher, and some for database workers. */
 #define OTHER_WORKERS 16
 
 typedef struct PlacesFile
@@ -398,7 +398,7 @@ paxos_place_renew_workers(int cluster)
 	SLOT(cluster)->workers = 0;
 	LWLockRelease(change_lock);
 	if (!paxos_place_start_workers(cluster))
-		paxos_wake_steward();
+		paxos_wake_launcher();
 }
 
 /* PostgreSQL forgets a worker whose exit code is 0. */

@@ -229,10 +229,10 @@ paxos_require_member(void)
 							errhint("Call paxos_leave_cluster() here; then it can be added again, "
 									"as a new node.")));
 			break;
-		case PAXOS_FENCED:
+		case PAXOS_QUARANTINED:
 			LWLockAcquire(paxos_identity_lock, LW_SHARED);
-			kind = paxos_shared->fenced_kind;
-			strlcpy(why, paxos_shared->why_fenced, sizeof(why));
+			kind = paxos_shared->quarantine_kind;
+			strlcpy(why, paxos_shared->why_quarantined, sizeof(why));
 			LWLockRelease(paxos_identity_lock);
 			ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 							errmsg("this node is quarantined"), errdetail("%s.", why),

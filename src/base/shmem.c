@@ -109,7 +109,7 @@ paxos_shmem_startup(void)
 		s->learner_procno = -1;
 		s->keeper_procno = -1;
 		s->notifier_procno = -1;
-		s->steward_procno = -1;
+		s->launcher_procno = -1;
 		pg_atomic_init_u64(&s->defined_at, 0);
 		pg_atomic_init_u32(&s->proposer_gathers, 0);
 		pg_atomic_init_u32(&s->learner_gathers, 0);
@@ -328,10 +328,10 @@ paxos_wake_learner(void)
 }
 
 void
-paxos_wake_steward(void)
+paxos_wake_launcher(void)
 {
 	if (paxos_shared != NULL)
-		wake(*(volatile int *) &shared_of[PAXOS_ROOT]->steward_procno);
+		wake(*(volatile int *) &shared_of[PAXOS_ROOT]->launcher_procno);
 }
 
 void

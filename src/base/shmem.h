@@ -28,7 +28,7 @@
 /* Tables held at once that sessions can be told of one by one. */
 #define PAXOS_MAX_HELD 64
 
-/* This node's standing in a cluster; the word is shown in paxos.status. */
+/* This node's membership in a cluster; the word is shown in paxos.status. */
 typedef enum PaxosMembership
 {
 	PAXOS_NO_DATABASE, /* workers have not connected yet */
@@ -37,8 +37,8 @@ typedef enum PaxosMembership
 	PAXOS_FORMING, /* configuration recorded, not begun */
 	PAXOS_JOINING, /* identity recorded, in no configuration known here yet */
 	PAXOS_MEMBER,
-	PAXOS_FENCED, /* identity in doubt or fsync off: see why_fenced */
-	PAXOS_REMOVED /* was a member; its acceptor answers on its merits, no more */
+	PAXOS_QUARANTINED, /* identity in doubt or fsync off: see why_quarantined */
+	PAXOS_REMOVED      /* was a member; its acceptor answers on its merits, no more */
 } PaxosMembership;
 
 /* What can be wrong on a node (base/alarm.c). */
@@ -258,20 +258,20 @@ typedef struct PaxosShared
 	 * cluster is formed, read by everything.
 	 */
 	PaxosMembership membership;
-	char why_fenced[PAXOS_ERROR_TEXT];
+	char why_quarantined[PAXOS_ERROR_TEXT];
 	pg_uuid_t cluster_id;
 	px_node node_id;
 	Oid database_oid;
-	px_config config;           /* governs now, as far as this node knows */
-	uint64 identity_generation; /* raised at each change */
-	bool unsafe_fsync_seen;     /* fsync or full_page_writes was off since the
-									 * start: fenced until the next start */
-	PaxosAlarmKind fenced_kind; /* while fenced: why, as an alarm */
-	bool identity_judged;       /* the data directory was found to be this
+	px_config config;               /* governs now, as far as this node knows */
+	uint64 identity_generation;     /* raised at each change */
+	bool unsafe_fsync_seen;         /* fsync or full_page_writes was off since the
+									 * start: quarantined until the next start */
+	PaxosAlarmKind quarantine_kind; /* while quarantined: why, as an alarm */
+	bool identity_judged;           /* the data directory was found to be this
 									 * node's own since the start */
-	bool twin_seen;             /* this node's address led to another server */
-	bool from_base_backup;      /* fenced, and started from a base backup */
-	uint64 node_incarnation;    /* as in paxos.node, durable */
+	bool twin_seen;                 /* this node's address led to another server */
+	bool from_base_backup;          /* quarantined, and started from a base backup */
+	uint64 node_incarnation;        /* as in paxos.node, durable */
 
 	/* A random number of this start of the server: tells two servers apart that
 	 * are equal in everything durable.  Never changes. */
@@ -336,7 +336,7 @@ typedef struct PaxosShared
 	/* Written under the integrity lock, and read by the proposer without it: how many members have greeted for the first time. */
 	uint32 first_greetings;
 
-	/* Only the steward writes them, each in one store (net/node_ids.c). */
+	/* Only the launcher writes them, each in one store (net/node_ids.c). */
 	uint32 shown_ids[PX_MAX_MEMBERS];
 
 	/* One writer each, and no lock: a stale value moves the limit by some writes (acceptor/truncate.c). */
@@ -426,8 +426,8 @@ typedef struct PaxosShared
 	int notifier_procno;
 	bool notifier_seen;
 
-	/* learner_lock, of the root: the process that looks after further databases (server/steward.c); -1: not running */
-	int steward_procno;
+	/* learner_lock, of the root: the process that looks after further databases (server/launcher.c); -1: not running */
+	int launcher_procno;
 
 	/* No role that is visible here has been changed after this slot, which is chosen (roles/order.c). */
 	pg_atomic_uint64 defined_at;
@@ -588,7 +588,7 @@ extern void paxos_wake_proposer(void);
 extern void paxos_wake_learner(void);
 extern void paxos_wake_keeper(void);
 extern void paxos_wake_notifier(void);
-extern void paxos_wake_steward(void);
+extern void paxos_wake_launcher(void);
 
 /*
  * The same, because commands have been queued: not while the proposer gathers

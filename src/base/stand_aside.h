@@ -9,7 +9,7 @@
 #include "base/flag.h"
 
 /* True while a statement is tried in a subtransaction that will be rolled back:
- * the guard stands aside. */
+ * the dispatcher stands aside. */
 extern bool paxos_trying;
 
 /* The role that has issued the statement, while paxos_is_for_issuer() (base/trial.h). */

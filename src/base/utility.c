@@ -2,7 +2,7 @@
  * utility.c
  *	  The next hook for utility statements, and errors for those that consensus tables do not have.
  *
- * The guard (hooks/guard.c) is called first; what it passes on, or tries, goes through here.
+ * The guard (hooks/dispatch.c) is called first; what it passes on, or tries, goes through here.
  *
  * State: whether the hooks behind the guard have seen the statement at hand.
  */

@@ -33,7 +33,7 @@ extern Node *paxos_utility_copy(PaxosUtility *u);
 extern void paxos_refuse(Oid table, const char *what, const char *hint) pg_attribute_noreturn();
 
 /*
- * What goes through the log without a trial is not seen by the hooks behind the guard: the guard says
+ * What goes through the log without a trial is not seen by the hooks behind the dispatcher: the dispatcher says
  * which text it looks at, and asks whether they have been shown it.
  */
 extern void paxos_utility_looks_at(const char *query_string);

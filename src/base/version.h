@@ -34,7 +34,7 @@ extern bool paxos_version_reached(int version);
 /* Write sets, and origin batches that stand alone. */
 #define PAXOS_VERSION_SETS 2
 
-/* Guards and two lists of operations (paxos_txn). */
+/* Comparisons and two lists of operations (paxos_txn). */
 #define PAXOS_VERSION_TXN 2
 
 /* What definition a command was written for; statements that change definitions. */

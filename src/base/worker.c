@@ -67,7 +67,7 @@ paxos_worker_describe(BackgroundWorker *worker, int cluster, int which, const ch
 				 {"paxos proposer", "paxos_proposer_main"},
 				 {"paxos keeper", "paxos_keeper_main"},
 				 {"paxos notifier", "paxos_notifier_main"},
-				 [PAXOS_STEWARD] = {"paxos steward", "paxos_steward_main"}};
+				 [PAXOS_LAUNCHER] = {"paxos steward", "paxos_launcher_main"}};
 
 	*worker = (BackgroundWorker){.bgw_flags =
 									 BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,

@@ -8,8 +8,8 @@
 #include "postmaster/bgworker.h"
 #include "storage/lwlock.h"
 
-/* One of the PAXOS_WORKERS of a cluster, or the steward.  'database' is for its name, and may be NULL. */
-#define PAXOS_STEWARD 4
+/* One of the PAXOS_WORKERS of a cluster, or the launcher.  'database' is for its name, and may be NULL. */
+#define PAXOS_LAUNCHER 4
 extern void paxos_worker_describe(BackgroundWorker *worker, int cluster, int which,
 								  const char *database);
 

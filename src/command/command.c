@@ -654,7 +654,7 @@ paxos_command_encode(const PaxosCommand *command, Size *len)
 			put_keyed_list(&buf, &command->u.list, version);
 			break;
 		case PAXOS_COMMAND_TXN:
-			put_keyed_list(&buf, &command->u.txn.guards, version);
+			put_keyed_list(&buf, &command->u.txn.comparisons, version);
 			put_keyed_list(&buf, &command->u.txn.then_ops, version);
 			put_keyed_list(&buf, &command->u.txn.else_ops, version);
 			break;
@@ -1389,7 +1389,7 @@ paxos_command_decode(const char *bytes, Size len, PaxosCommand *command)
 			if (version < PAXOS_VERSION_TXN)
 				return false;
 			command->kind = PAXOS_COMMAND_TXN;
-			get_keyed_list(&r, &command->u.txn.guards, &looks);
+			get_keyed_list(&r, &command->u.txn.comparisons, &looks);
 			get_keyed_list(&r, &command->u.txn.then_ops, &changes_and_get);
 			get_keyed_list(&r, &command->u.txn.else_ops, &changes_and_get);
 			break;

@@ -59,7 +59,7 @@ paxos_kind_is_keyed(PaxosCommandKind kind)
  * INSERT_* are INSERT as SQL has it: 'row' must be one that the table could take, by
  * its CHECK constraints and the like, also where it is not stored.  The last four
  * change nothing, and stand only in a transaction (PaxosTxn): EXISTS, ABSENT and, from version 3
- * on, HOLDS as its guards, GET, whose result is the row, in its lists.
+ * on, HOLDS as its comparisons, GET, whose result is the row, in its lists.
  */
 typedef enum PaxosVerb
 {
@@ -183,12 +183,12 @@ typedef struct PaxosKeyedList
 } PaxosKeyedList;
 
 /*
- * Guards over rows of any tables; if all of them hold, the one list, else the other,
+ * Comparisons over rows of any tables; if all of them hold, the one list, else the other,
  * which are as above but may be empty.
  */
 typedef struct PaxosTxn
 {
-	PaxosKeyedList guards;
+	PaxosKeyedList comparisons;
 	PaxosKeyedList then_ops;
 	PaxosKeyedList else_ops;
 } PaxosTxn;
@@ -339,7 +339,7 @@ typedef enum PaxosServerStep
 	PAXOS_SERVER_ALTER,
 	PAXOS_SERVER_ABANDON,
 	PAXOS_SERVER_DROP,
-	PAXOS_SERVER_FENCE,
+	PAXOS_SERVER_PAUSE,
 	PAXOS_SERVER_ORDER,
 	PAXOS_SERVER_RELEASE,
 	PAXOS_SERVER_RENAME /* from version 7 */
@@ -349,7 +349,7 @@ typedef enum PaxosServerStep
 typedef struct PaxosServerOp
 {
 	PaxosServerStep step;
-	int64 number; /* of the database; from FENCE to RELEASE, the epoch */
+	int64 number; /* of the database; from PAUSE to RELEASE, the epoch */
 	const char *name;
 	const char *options;
 	bool is_template;

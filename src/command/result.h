@@ -26,7 +26,7 @@ typedef struct PaxosResultPart
 typedef struct PaxosCommandResult
 {
 	bool failed;        /* the command itself failed: error fields say how */
-	bool applied;       /* of a transaction: its guards held */
+	bool applied;       /* of a transaction: its comparisons held */
 	bool existed;       /* a row with the key existed before the command */
 	px_slot decided_at; /* the slot */
 	int64 table_id;     /* 0 for DDL and transactions */

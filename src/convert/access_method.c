@@ -295,7 +295,7 @@ paxos_becoming_begin(Oid relid, uint64 set, bool made)
 static uint64 shipping = 0;
 
 void
-paxos_becoming_at_abort(void)
+paxos_convert_access_method_at_abort(void)
 {
 	if (shipping != 0)
 		paxos_part_give_up(shipping);

@@ -56,6 +56,6 @@ extern bool paxos_becoming_database(void);
 /* Undoes all undecided conversions, when this node leaves its cluster. */
 extern void paxos_becoming_give_up_all(void);
 
-extern void paxos_becoming_at_abort(void);
+extern void paxos_convert_access_method_at_abort(void);
 
 #endif /* PAXOS_CONVERT_ACCESS_METHOD_H */

@@ -128,7 +128,7 @@ report_sent(int64 rows, int64 bytes)
 
 /* A witness does not know whether a write set has been certified, so it is told separately. */
 void
-paxos_conversion_at_outcome(bool committed)
+paxos_convert_at_outcome(bool committed)
 {
 	if (progress.pid == 0)
 		return;

@@ -16,6 +16,6 @@ extern bool paxos_convert_database(void);
 /* Fills the result of paxos_conversion_obstacles(). */
 extern void paxos_convert_dry_run(FunctionCallInfo fcinfo);
 
-extern void paxos_conversion_at_outcome(bool committed);
+extern void paxos_convert_at_outcome(bool committed);
 
 #endif /* PAXOS_CONVERT_CONVERT_H */

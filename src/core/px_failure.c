@@ -49,7 +49,7 @@
 #include "px_failure.h"
 
 px_stance
-px_failure_stance(const px_standing *s, px_slot slot)
+px_failure_stance(const px_failure_status *s, px_slot slot)
 {
 	if (s->witness)
 		return PX_STANCE_WITNESS;

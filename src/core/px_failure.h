@@ -36,7 +36,7 @@ typedef enum px_stance
 } px_stance;
 
 /* Where a node stands.  Read in this order: durable and applied, the record, truncated. */
-typedef struct px_standing
+typedef struct px_failure_status
 {
 	bool witness;
 	bool failing; /* at the slot in question */
@@ -45,9 +45,9 @@ typedef struct px_standing
 	px_record record;
 	bool promised_earlier; /* for an earlier command of that slot */
 	px_slot truncated;
-} px_standing;
+} px_failure_status;
 
-extern px_stance px_failure_stance(const px_standing *s, px_slot slot);
+extern px_stance px_failure_stance(const px_failure_status *s, px_slot slot);
 
 /* Does the record make the command a failed one when its slot is applied? */
 extern bool px_record_fails(px_record record);

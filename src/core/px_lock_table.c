@@ -259,14 +259,14 @@ px_lock_is_taken(px_lock_table *t, px_lock_ref ref)
 }
 
 /* What a request meets at its key. */
-typedef struct standing
+typedef struct lock_status
 {
 	bool blocked;      /* by a holder */
 	bool contended;    /* it conflicts with a holder, which may be on its own node */
 	bool holds;        /* its transaction holds the key in some mode, or is escalating */
 	bool behind;       /* an earlier request blocks it */
 	bool behind_table; /* and that one is for the whole table */
-} standing;
+} lock_status;
 
 /* The next granted implicit lock on a requested row's table. */
 static px_lock_ref
@@ -291,11 +291,11 @@ is_known_to_include(px_lock_table *t, px_lock_ref implicit, px_lock_ref row)
 		   inquiry->id == lock->id;
 }
 
-static standing
+static lock_status
 look(px_lock_table *t, px_lock_ref ref)
 {
 	const px_lock *request = px_lock_at(t, ref);
-	standing s = {0};
+	lock_status s = {0};
 	bool earlier = true;
 
 	for (px_lock_ref r = 0; (r = px_lock_next_of_key(t, request->key, r)) != 0;)
@@ -327,7 +327,7 @@ look(px_lock_table *t, px_lock_ref ref)
 }
 
 static bool
-queues(standing s)
+queues(lock_status s)
 {
 	return s.behind && !s.holds && (s.contended || s.behind_table);
 }
@@ -356,7 +356,7 @@ px_lock_awaits_intent(px_lock_table *t, px_lock_ref ref)
 bool
 px_lock_is_free(px_lock_table *t, px_lock_ref ref)
 {
-	standing s = look(t, ref);
+	lock_status s = look(t, ref);
 
 	PX_ASSERT(px_lock_at(t, ref)->state == PX_LOCK_WAITING);
 	return !s.blocked && !queues(s) && !px_lock_awaits_intent(t, ref);
@@ -414,7 +414,7 @@ px_lock_ref
 px_lock_next_blocker(px_lock_table *t, px_lock_ref waiter, px_lock_ref after)
 {
 	const px_lock *request = px_lock_at(t, waiter);
-	standing s = look(t, waiter);
+	lock_status s = look(t, waiter);
 	bool at_table = after != 0 && px_lock_at(t, after)->key != request->key;
 
 	if (px_lock_is_taken(t, waiter))

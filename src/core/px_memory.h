@@ -10,7 +10,7 @@
  * there, all of it durable there when it was said.  A node that shows less has
  * forgotten.  And a copy of a data directory is known by its sentinel file.
  *
- * Only the decisions are here.  Who keeps what where, greets whom and is fenced how
+ * Only the decisions are here.  Who keeps what where, greets whom and is quarantined how
  * is the glue's: src/acceptor/memory.c and acceptor/identity.c, test/sim/sim_amnesia.c.
  */
 #ifndef PX_MEMORY_H

@@ -1,6 +1,6 @@
 /*
  * px_rotation.c
- *	  Nodes that want the same rows have them in turns (protocol.md § 6.1, "Rotation").
+ *	  Nodes that want the same rows have them one after the other (protocol.md § 6.1, "Rotation").
  *
  * Of two nodes that change one row all the time, the one that is nearer to the leader is always
  * first, and the other loses for ever.  So a node whose write set was lost at its slot has a *claim* to
@@ -8,7 +8,7 @@
  *
  * Each time a row goes to another node a transaction may be lost, so it shall go seldom.  A claim waits while
  * the *holder* changes the row, many times perhaps, and sessions of the claim's node leave the row alone.  Then
- * the claim has its *turn*, and everybody else leaves the row alone.  The turn is over when the node has changed
+ * the claim has its *reservation*, and everybody else leaves the row alone.  The reservation is over when the node has changed
  * the row, or after a moment: the client that lost may not come again.
  *
  * The node that was served is the holder now, and the claims behind it wait anew.  If both it and the former holder
@@ -24,14 +24,14 @@
 #include "px_rotation.h"
 
 /* Who waits behind more claims than this loses once more, and has a new one. */
-#define LIFE_US (PX_TENURE_US + 4 * PX_TURN_US)
+#define LIFE_US (PX_TENURE_US + 4 * PX_RESERVATION_US)
 
-/* Several turns, so that the node has had one of its own: then it hears at once. */
+/* Several reservations, so that the node has had one of its own: then it hears at once. */
 #define PERIOD_US UINT64_C(500000)
 
 /*
  * A node that rests hears of slots some milliseconds later than the holder.  If it counted from then, the row
- * would lie unused for as long between two turns.  The stamps tell how late it is: beside the slot that has lately
+ * would lie unused for as long between two reservations.  The stamps tell how late it is: beside the slot that has lately
  * come soonest, whatever the leader's wall clock shows.
  */
 px_usec
@@ -80,17 +80,17 @@ ripe_at(const px_claim *claim)
 	return px_min64(claim->since + PX_TENURE_US, claim->changed_at + PX_UNUSED_US);
 }
 
-/* When its turn begins.  *free_at is the end of the turn before it, and becomes that of this one. */
+/* When its reservation begins.  *free_at is the end of the reservation before it, and becomes that of this one. */
 static px_usec
-next_turn(const px_claim *claim, px_usec *free_at)
+next_reservation(const px_claim *claim, px_usec *free_at)
 {
 	px_usec begins = px_max64(ripe_at(claim), *free_at);
 
-	*free_at = begins + PX_TURN_US;
+	*free_at = begins + PX_RESERVATION_US;
 	return begins;
 }
 
-/* The claim of the node to one of these rows whose turn is not over, or NULL; and when that begins. */
+/* The claim of the node to one of these rows whose reservation is not over, or NULL; and when that begins. */
 static const px_claim *
 claim_of(const px_rotation *r, px_node node, px_keys keys, px_usec now, px_usec *begins)
 {
@@ -100,7 +100,7 @@ claim_of(const px_rotation *r, px_node node, px_keys keys, px_usec now, px_usec 
 	{
 		if (!waits_for(&r->claims[i], keys))
 			continue;
-		*begins = next_turn(&r->claims[i], &free_at);
+		*begins = next_reservation(&r->claims[i], &free_at);
 		if (r->claims[i].node == node && now < free_at)
 			return &r->claims[i];
 	}
@@ -122,7 +122,7 @@ px_rotation_yields(const px_rotation *r, px_node self, px_keys keys, px_usec now
 
 	for (int i = 0; i < r->n; i++)
 	{
-		if (waits_for(&r->claims[i], keys) && next_turn(&r->claims[i], &free_at) <= now &&
+		if (waits_for(&r->claims[i], keys) && next_reservation(&r->claims[i], &free_at) <= now &&
 			now < free_at)
 			return r->claims[i].node != self;
 	}

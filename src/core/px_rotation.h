@@ -1,6 +1,6 @@
 /*
  * px_rotation.h
- *	  Nodes that want the same rows have them in turns (protocol.md § 6.1, "Rotation").
+ *	  Nodes that want the same rows have them one after the other (protocol.md § 6.1, "Rotation").
  */
 #ifndef PX_ROTATION_H
 #define PX_ROTATION_H
@@ -16,7 +16,7 @@
 #define PX_UNUSED_US UINT64_C(30000)
 
 /* Then the others leave the rows alone, for so long at most. */
-#define PX_TURN_US UINT64_C(40000)
+#define PX_RESERVATION_US UINT64_C(40000)
 
 /* A learner hears of a slot so much later than another, at most. */
 #define PX_LATE_US UINT64_C(15000)
@@ -56,10 +56,10 @@ extern px_usec px_rotation_due_at(px_rotation *r, uint64_t log_time_us, px_usec 
 extern void px_rotation_lost(px_rotation *r, px_node node, px_keys keys, px_usec now);
 extern void px_rotation_won(px_rotation *r, px_node node, px_keys keys, px_usec now);
 
-/* Is it the turn of another node than 'self' at one of these rows? */
+/* Is one of these rows reserved for another node than 'self'? */
 extern bool px_rotation_yields(const px_rotation *r, px_node self, px_keys keys, px_usec now);
 
-/* When the turn begins that 'self' is waiting for, as things stand; 0: it waits for none. */
+/* When the reservation begins that 'self' is waiting for, as things stand; 0: it waits for none. */
 extern px_usec px_rotation_waits_until(const px_rotation *r, px_node self, px_keys keys,
 									   px_usec now);
 

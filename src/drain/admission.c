@@ -273,7 +273,8 @@ must_be_current(const Port *port, int cluster, Oid role)
 		return false;
 	if (cluster < 0)
 		return paxos_database_at_login(port->database_name) == NULL && may_lack_databases();
-	if (!paxos_takes_part(paxos_shared->membership) && paxos_shared->membership != PAXOS_FENCED &&
+	if (!paxos_takes_part(paxos_shared->membership) &&
+		paxos_shared->membership != PAXOS_QUARANTINED &&
 		paxos_shared->membership != PAXOS_NO_DATABASE)
 		return false;
 	if (!is_further && !paxos_server_is_whole())
@@ -284,7 +285,7 @@ must_be_current(const Port *port, int cluster, Oid role)
 			 chooses_consistency(port) || (is_dump && paxos_shared->from_base_backup));
 }
 
-/* The steward follows the root's log a moment later.  A database that the log has never known is for superusers to repair. */
+/* The launcher follows the root's log a moment later.  A database that the log has never known is for superusers to repair. */
 static bool
 is_dropped(int cluster)
 {
@@ -342,7 +343,7 @@ paxos_admission_at_login(const Port *port, int status)
 	cluster = paxos_cluster_use_database(port->database_name);
 	check_place(port, cluster, status);
 	if (cluster >= 0)
-		mark = paxos_mark_of(cluster);
+		mark = paxos_closed_mark_of(cluster);
 	check_open(port, status);
 	check_current(port, cluster, status);
 }
@@ -358,7 +359,7 @@ finish_login(void)
 		paxos_place_of_database(MyDatabaseId) != (is_further ? paxos_cluster : -1))
 		refuse_unfinished(MyProcPort->database_name);
 	if (mark != NULL)
-		paxos_mark_load();
+		paxos_closed_load();
 	if ((paxos_closed_setting || (is_damaged() && paxos_database_replicated())) &&
 		access_of(GetAuthenticatedUserId()) == REFUSED)
 		refuse(false);

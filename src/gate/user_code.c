@@ -8,9 +8,9 @@
  * That is safe as long as the statement refers only to what was checked where it was issued.  The
  * two rules here cover the ways in which a user could change that in between.
  *
- * First, a trial evaluates the user's own expressions, such as a column default, while the guard
+ * First, a trial evaluates the user's own expressions, such as a column default, while the dispatcher
  * stands aside.  A function called there must not run DDL, or it could add to the real table what
- * the guard would have refused.  Nor may it lock, truncate or copy into the extension's own tables.
+ * the dispatcher would have refused.  Nor may it lock, truncate or copy into the extension's own tables.
  *
  * Second, names are looked up again on each node, where the type of an extension can be missing
  * and a user's domain can stand in its place, or a type can have a cast that it lacks elsewhere.  So functions of ordinary roles are not executed

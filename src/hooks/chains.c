@@ -53,8 +53,8 @@
 #include "hooks/chains.h"
 #include "hooks/database_defaults.h"
 #include "hooks/dependents.h"
+#include "hooks/dispatch.h"
 #include "hooks/fixed_statement.h"
-#include "hooks/guard.h"
 #include "hooks/login_triggers.h"
 #include "hooks/query.h"
 #include "hooks/unplanned_calls.h"
@@ -385,7 +385,7 @@ static PaxosUtilityHandler *const utility_chain[] = {
 	paxos_server_utility,
 	paxos_local_database_utility,
 	paxos_other_database_utility, /* can skip the next one */
-	paxos_guard_utility,          /* the rest sees only what this node executes or tries */
+	paxos_dispatch_utility,       /* the rest sees only what this node executes or tries */
 	paxos_read_utility,
 	paxos_idle_utility,
 	paxos_cancel_utility,
@@ -423,7 +423,7 @@ static PaxosAccessHandler *const change_chain[] = {
 	paxos_local_database_access,
 	paxos_explicit_operators_access,
 	paxos_journal_drop_access,
-	paxos_mark_access,
+	paxos_closed_access,
 	paxos_session_preload_access,
 	paxos_former_roles_access,
 	paxos_cascade_access,

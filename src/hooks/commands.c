@@ -20,7 +20,7 @@
 #include "replicated/pins.h"
 #include "replicated/server.h"
 #include "replicated/window.h"
-#include "roles/fence.h"
+#include "roles/ddl_pause.h"
 #include "session/missed_ddl.h"
 
 static void
@@ -56,13 +56,13 @@ execute_missed(const PaxosCommandCall *call, PaxosCommandResult *result)
 	*result = (PaxosCommandResult){.applied = true};
 }
 
-/* A transaction that has changed definitions must notice a fence, its release, and a database that it has not fenced. */
+/* A transaction that has changed definitions must notice a DDL pause, its release, and a database that it has not paused. */
 static void
 execute_server(const PaxosCommandCall *call, PaxosCommandResult *result)
 {
 	PaxosServerStep step = call->command->u.server.step;
 	uint64 definitions = px_key_definitions();
-	px_slot blocker = step == PAXOS_SERVER_FENCE ? paxos_pins_stop_keyed(&definitions, 1) : 0;
+	px_slot blocker = step == PAXOS_SERVER_PAUSE ? paxos_pins_stop_keyed(&definitions, 1) : 0;
 
 	/* A prepared transaction cannot be tried again, so a change of the roles that it may name waits for it. */
 	if (blocker != 0)
@@ -72,7 +72,7 @@ execute_server(const PaxosCommandCall *call, PaxosCommandResult *result)
 	}
 	*result =
 		(PaxosCommandResult){.applied = paxos_server_apply(&call->command->u.server, call->origin)};
-	if (result->applied && (step == PAXOS_SERVER_FENCE || step == PAXOS_SERVER_RELEASE ||
+	if (result->applied && (step == PAXOS_SERVER_PAUSE || step == PAXOS_SERVER_RELEASE ||
 							step == PAXOS_SERVER_CREATE || step == PAXOS_SERVER_CONVERT))
 		paxos_window_note(paxos_execution.working, call->slot, &definitions, 1);
 }

@@ -389,7 +389,7 @@ check_relation_of(const ObjectAddress *object)
 {
 	if ((object->classId == TriggerRelationId || object->classId == RewriteRelationId) &&
 		!creating_extension && getObjectIdentity(object, true) != NULL)
-		paxos_object_guard(RelationRelationId, paxos_object_relation(object), false);
+		paxos_object_refuse_change(RelationRelationId, paxos_object_relation(object), false);
 }
 
 /* A default is announced by its column. */
@@ -597,7 +597,7 @@ note_change(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, vo
 							errmsg("cannot drop extension \"%s\" this way: it exists on every node",
 								   get_extension_name(object_id)),
 							errhint("Use DROP EXTENSION.")));
-		paxos_object_guard(class_id, object_id, true);
+		paxos_object_refuse_change(class_id, object_id, true);
 		check_extension_member(class_id, object_id);
 		table = table_of_part(class_id, object_id);
 		if (OidIsValid(table))
@@ -621,14 +621,14 @@ note_change(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, vo
 	if (access == OAT_POST_ALTER &&
 		(class_id != RelationRelationId ||
 		 (!creating_extension && get_rel_relkind(object_id) == RELKIND_SEQUENCE)))
-		paxos_object_guard(class_id, object_id, false);
+		paxos_object_refuse_change(class_id, object_id, false);
 
 	/* CREATE OR REPLACE reports a function as created.  One that is really new is not visible yet. */
 	if (access == OAT_POST_CREATE && class_id == ProcedureRelationId &&
 		SearchSysCacheExists1(PROCOID, ObjectIdGetDatum(object_id)))
-		paxos_object_guard(class_id, object_id, false);
+		paxos_object_refuse_change(class_id, object_id, false);
 	if (access == OAT_POST_CREATE && class_id == ConstraintRelationId)
-		paxos_object_guard(class_id, object_id, false);
+		paxos_object_refuse_change(class_id, object_id, false);
 	if (access == OAT_POST_ALTER && class_id == RelationRelationId)
 	{
 		ObjectAccessPostAlter *alter = arg;

@@ -4,10 +4,10 @@
  *	  log, let pass to PostgreSQL, or refused with a word about what to use instead.
  *
  * These are the statements that name tables.  Those about other objects of all nodes are known by
- * ddl/origin/object_statement.c, policies by ddl/origin/policy.c, ALTER TABLE by ddl/origin/alter.c: the guard asks them
+ * ddl/origin/object_statement.c, policies by ddl/origin/policy.c, ALTER TABLE by ddl/origin/alter.c: the dispatcher asks them
  * first.
  *
- * State: how many TRUNCATE statements are running; the guard empties it at the end of a transaction.
+ * State: how many TRUNCATE statements are running; the dispatcher empties it at the end of a transaction.
  */
 #include "postgres.h"
 
@@ -755,7 +755,7 @@ truncate_tables(PaxosUtility *u, TruncateStmt *stmt)
 	PG_END_TRY();
 }
 
-/* It exchanges files as VACUUM FULL does.  The guard resets the flag. */
+/* It exchanges files as VACUUM FULL does.  The dispatcher resets the flag. */
 static void
 refresh_here(PaxosUtility *u)
 {

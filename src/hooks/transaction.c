@@ -42,7 +42,7 @@
 #include "hooks/client_message.h"
 #include "hooks/database_defaults.h"
 #include "hooks/dependents.h"
-#include "hooks/guard.h"
+#include "hooks/dispatch.h"
 #include "hooks/transaction.h"
 #include "indexes/builder.h"
 #include "indexes/reindex.h"
@@ -86,10 +86,10 @@ check_transaction(bool prepares)
 {
 	/* In this order, or the transaction that closes a database would be refused itself. */
 	paxos_admission_before_commit();
-	paxos_mark_before_commit(prepares);
-	paxos_login_before_commit();
+	paxos_closed_before_commit(prepares);
+	paxos_roles_login_before_commit();
 
-	paxos_large_object_before_commit();
+	paxos_large_object_watch_before_commit();
 	paxos_slot_names_before_commit();
 	paxos_other_database_before_commit(prepares);
 }
@@ -99,12 +99,12 @@ before_commit(void)
 {
 	/* Finish what the transaction has begun.  PostgreSQL would report its snapshots as leaked. */
 	paxos_identity_before_commit(false);
-	paxos_analyze_before_commit();
+	paxos_analyze_origin_before_commit();
 	paxos_reindex_before_commit();
-	paxos_impostors_release();
+	paxos_impostor_release_all();
 	paxos_snapshot_send_before_commit();
-	paxos_listing_before_commit();
-	paxos_waits_forget();
+	paxos_replicated_server_before_commit();
+	paxos_wait_state_forget();
 
 	/* At a login, the checks need the settings of the database. */
 	paxos_unseen_before_commit();
@@ -113,13 +113,13 @@ before_commit(void)
 	check_transaction(false);
 	paxos_local_alter_before_commit();
 	paxos_dependents_before_commit();
-	paxos_refuse_unreplaced_calls();
+	paxos_sequence_calls_refuse_unreplaced();
 
 	/* This adds to the write set. */
 	paxos_subscriber_before_commit();
 
 	/* Last: once the write set is certified, the cluster has committed, and nothing may fail. */
-	paxos_writeset_before_commit();
+	paxos_propose_before_commit();
 }
 
 /* Each of these refuses what a prepared transaction cannot keep. */
@@ -132,16 +132,16 @@ paxos_transaction_check_prepare(void)
 	paxos_advisory_before_prepare();
 	paxos_order_before_prepare();
 	paxos_dependents_before_commit();
-	paxos_refuse_unreplaced_calls();
+	paxos_sequence_calls_refuse_unreplaced();
 }
 
 /* PostgreSQL prepares the transaction on this node alone. */
 static void
 before_prepare(void)
 {
-	paxos_guard_before_prepare();
+	paxos_dispatch_before_prepare();
 	paxos_transaction_check_prepare();
-	paxos_writeset_before_prepare();
+	paxos_propose_before_prepare();
 }
 
 /* Shared memory follows a commit or an abort.  The local locks are still held, so whoever waits for one sees the result. */
@@ -153,27 +153,27 @@ publish_outcome(bool committed)
 	paxos_transition_at_outcome(committed);
 	paxos_node_row_at_outcome(committed);
 	paxos_leave_at_outcome(committed);
-	paxos_listing_at_outcome(committed);
+	paxos_replicated_server_at_outcome(committed);
 	paxos_acceptor_lock_forget();
 
 	/* Before the cluster-wide row locks go, so that their next holder need not wait for the slot. */
 	paxos_turn_at_outcome(committed);
 	paxos_bypass_stop_timer();
-	paxos_conversion_at_outcome(committed);
-	paxos_ddl_at_outcome(committed);
-	paxos_bindings_forget();
+	paxos_convert_at_outcome(committed);
+	paxos_ddl_propagate_at_outcome(committed);
+	paxos_binding_forget_all();
 }
 
 /* However a transaction ends, it gives back what it holds, and forgets its state. */
 static inline void
 end_transaction(bool committed)
 {
-	paxos_row_locks_at_end();
+	paxos_row_locks_transaction_at_end();
 	paxos_hold_off_release(TopSubTransactionId);
-	paxos_analyze_at_end(committed);
-	paxos_mark_at_end(committed);
+	paxos_analyze_origin_at_end(committed);
+	paxos_closed_at_end(committed);
 	paxos_journal_drop_at_end(committed);
-	paxos_guard_at_end(committed);
+	paxos_dispatch_at_end(committed);
 	paxos_conn_at_end();
 
 	/* In any order. */
@@ -183,11 +183,11 @@ end_transaction(bool committed)
 	paxos_extra_rows_forget();
 	paxos_large_object_watch_end();
 	paxos_loadable_forget();
-	paxos_notified_forget();
-	paxos_read_forget();
-	paxos_row_queue_forget();
+	paxos_notify_capture_forget();
+	paxos_read_consistency_forget();
+	paxos_row_locks_queue_forget();
 	paxos_snapshot_send_forget();
-	paxos_waits_forget();
+	paxos_wait_state_forget();
 }
 
 static void
@@ -198,10 +198,10 @@ at_commit(void)
 	paxos_subscriber_at_end(false);
 	paxos_early_exit_at_commit();
 	paxos_client_message_at_commit();
-	paxos_cancel_drop_expired_timeout();
+	paxos_late_cancel_drop_expired_timeout();
 
 	/* Last, because it ends the time since the turn in which interrupts are held. */
-	paxos_writeset_at_outcome(true);
+	paxos_propose_at_outcome(true);
 }
 
 static void
@@ -210,9 +210,9 @@ at_abort(void)
 	/* Undo what an error has interrupted. */
 	paxos_index_builder_at_abort();
 	paxos_powers_at_rollback(TopSubTransactionId);
-	paxos_prepared_at_abort();
-	paxos_impostors_release();
-	paxos_becoming_at_abort();
+	paxos_prepare_at_abort();
+	paxos_impostor_release_all();
+	paxos_convert_access_method_at_abort();
 	paxos_proxy_at_abort();
 	paxos_identity_at_rollback(TopSubTransactionId);
 
@@ -223,7 +223,7 @@ at_abort(void)
 	paxos_repeat_at_abort();
 
 	/* Last, because it can wait for the learner to take over a row. */
-	paxos_writeset_at_outcome(false);
+	paxos_propose_at_outcome(false);
 }
 
 static void
@@ -231,7 +231,7 @@ at_prepare(void)
 {
 	end_transaction(false);
 	paxos_subscriber_at_end(false);
-	paxos_writeset_at_prepare();
+	paxos_propose_at_prepare();
 }
 
 /* Subtransactions are numbered in the order in which they begin.  So this concerns all from 'ended' on. */
@@ -240,16 +240,16 @@ at_rollback(SubTransactionId ended)
 {
 	paxos_powers_at_rollback(ended);
 	paxos_identity_at_rollback(ended);
-	paxos_row_locks_at_rollback(ended);
-	paxos_table_locks_release(ended);
+	paxos_row_locks_transaction_at_rollback(ended);
+	paxos_table_lock_release_all(ended);
 	paxos_hold_off_release(ended);
-	paxos_waits_forget();
+	paxos_wait_state_forget();
 	paxos_journal_drop_at_rollback(ended);
 	paxos_dependents_at_rollback(ended);
 	paxos_extra_rows_at_rollback(ended);
-	paxos_notified_at_rollback(ended);
+	paxos_notify_capture_at_rollback(ended);
 	paxos_cancel_watch_errors();
-	paxos_writeset_at_rollback(ended); /* last, as at an abort */
+	paxos_propose_at_rollback(ended); /* last, as at an abort */
 }
 
 /* The learner no longer waits for this process, so it can wait for other nodes.  A portal that ends comes here, too. */
@@ -259,7 +259,7 @@ after_locks(bool committed, bool top_level)
 	if (top_level)
 	{
 		paxos_parallel_worker_after_locks();
-		paxos_table_locks_after_locks(committed);
+		paxos_table_lock_after_locks(committed);
 		paxos_rebuild_after_locks();
 		paxos_commit_after_locks(committed);
 		paxos_order_after_locks();
@@ -290,12 +290,12 @@ transaction_event(XactEvent event, void *arg)
 			at_prepare();
 			break;
 		case XACT_EVENT_PARALLEL_PRE_COMMIT: /* a worker of a parallel query only reads */
-			paxos_large_object_before_commit();
+			paxos_large_object_watch_before_commit();
 			break;
 		case XACT_EVENT_PARALLEL_COMMIT:
 		case XACT_EVENT_PARALLEL_ABORT:
 			paxos_large_object_watch_end();
-			paxos_waits_forget();
+			paxos_wait_state_forget();
 			break;
 	}
 }

@@ -50,7 +50,7 @@ dumps_base_backup(void)
 		strcmp(paxos_client_application(), "pg_dump") != 0)
 		return false;
 	LWLockAcquire(paxos_identity_lock, LW_SHARED);
-	restored = paxos_shared->membership == PAXOS_FENCED && paxos_shared->from_base_backup;
+	restored = paxos_shared->membership == PAXOS_QUARANTINED && paxos_shared->from_base_backup;
 	LWLockRelease(paxos_identity_lock);
 	if (restored && !warned)
 	{

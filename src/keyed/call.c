@@ -93,7 +93,7 @@ open_call(PaxosCall *call)
 	}
 	call->ops = NIL;
 	call->at = -1;
-	call->n_guards = 0;
+	call->n_comparisons = 0;
 	call->n_then = 1;
 	call->parse(call);
 }
@@ -196,12 +196,12 @@ report_failure(const Run *run, ErrorData *error)
 	PaxosCall *call = run->call;
 	PaxosCommand command = command_for(run);
 	PaxosCommandResult failure;
-	bool has_table = !call->is_txn && list_length(call->ops) > call->n_guards;
+	bool has_table = !call->is_txn && list_length(call->ops) > call->n_comparisons;
 
 	if (run->request_id == NULL || !is_result(error))
 		ReThrowError(error);
 	paxos_result_of_error(
-		error, has_table ? paxos_call_op(call, call->n_guards)->table->table_id : 0, &failure);
+		error, has_table ? paxos_call_op(call, call->n_comparisons)->table->table_id : 0, &failure);
 	command.kind = PAXOS_COMMAND_TXN;
 	command.failure = &failure;
 	while (!paxos_call_submit(call, &command))
@@ -261,7 +261,7 @@ run_in_transaction(void *arg)
 	MemoryContextSwitchTo(caller);
 }
 
-/* The result of a single operation from that of a command with guards, which may be a remembered one. */
+/* The result of a single operation from that of a command with comparisons, which may be a remembered one. */
 static void
 take_only_part(PaxosCommandResult *result)
 {

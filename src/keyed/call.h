@@ -31,12 +31,13 @@ typedef struct PaxosCall
 	FunctionCallInfo fcinfo;
 	int request_arg;
 	void (*parse)(struct PaxosCall *call); /* adds the operations; again for each attempt */
-	bool is_txn; /* the result has a part for each operation, and says whether the guards held */
+	bool
+		is_txn; /* the result has a part for each operation, and says whether the comparisons held */
 	ErrorContextCallback *context; /* or NULL */
 
-	/* From 'parse'.  Without is_txn, the result is that of the first operation behind the guards. */
-	List *ops; /* the guards, what runs if they hold, and what runs otherwise */
-	int n_guards;
+	/* From 'parse'.  Without is_txn, the result is that of the first operation behind the comparisons. */
+	List *ops; /* the comparisons, what runs if they hold, and what runs otherwise */
+	int n_comparisons;
 	int n_then; /* initially 1 */
 	int at;     /* the operation at hand, for the context of errors; or -1 */
 

@@ -95,7 +95,7 @@ make_op(const PaxosCall *call, PaxosCallOp *op, PaxosKeyedOp *out)
 {
 	if (op->verb == PAXOS_VERB_HOLDS)
 	{
-		paxos_fence_guard(out, op->token);
+		paxos_fence_comparison(out, op->token);
 		return;
 	}
 	if (inserts(op->verb))
@@ -158,15 +158,15 @@ paxos_call_make_command(PaxosCall *call, PaxosCommand *command)
 
 	ops = palloc_array(PaxosKeyedOp, n_fences + n);
 	if (n_fences > 0)
-		paxos_fence_guard(ops, paxos_fence_token());
+		paxos_fence_comparison(ops, paxos_fence_token());
 	for (call->at = 0; call->at < n; call->at++)
 		make_op(call, paxos_call_op(call, call->at), &ops[n_fences + call->at]);
 	call->at = -1;
 	command->kind = PAXOS_COMMAND_TXN;
-	txn->guards = (PaxosKeyedList){n_fences + call->n_guards, ops};
-	txn->then_ops = (PaxosKeyedList){call->n_then, ops + txn->guards.n};
+	txn->comparisons = (PaxosKeyedList){n_fences + call->n_comparisons, ops};
+	txn->then_ops = (PaxosKeyedList){call->n_then, ops + txn->comparisons.n};
 	txn->else_ops =
-		(PaxosKeyedList){n - call->n_guards - call->n_then, txn->then_ops.ops + call->n_then};
+		(PaxosKeyedList){n - call->n_comparisons - call->n_then, txn->then_ops.ops + call->n_then};
 	return true;
 }
 

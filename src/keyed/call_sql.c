@@ -583,20 +583,20 @@ execute_all(PaxosCall *call)
 {
 	PaxosCommandResult *result = &call->result;
 	List *unlocked = NIL;
-	int first = call->n_guards;
+	int first = call->n_comparisons;
 	int end = first + call->n_then;
 
 	*result = (PaxosCommandResult){.applied = true};
-	for (call->at = 0; call->at < call->n_guards && result->applied; call->at++)
+	for (call->at = 0; call->at < call->n_comparisons && result->applied; call->at++)
 	{
 		PaxosCallOp *op = paxos_call_op(call, call->at);
-		PaxosResultPart guard;
+		PaxosResultPart comparison;
 
 		if (op->verb == PAXOS_VERB_HOLDS)
-			guard.applied = paxos_fence_add(op->token);
-		else if (!execute_op(call, &guard))
+			comparison.applied = paxos_fence_add(op->token);
+		else if (!execute_op(call, &comparison))
 			unlocked = lappend(unlocked, op);
-		result->applied = guard.applied;
+		result->applied = comparison.applied;
 	}
 	if (!result->applied)
 	{
@@ -618,7 +618,7 @@ execute_all(PaxosCall *call)
 static bool
 has_written(const PaxosCall *call)
 {
-	int first = call->n_guards + (call->result.applied ? 0 : call->n_then);
+	int first = call->n_comparisons + (call->result.applied ? 0 : call->n_then);
 
 	for (int i = 0; i < call->result.n_parts; i++)
 	{

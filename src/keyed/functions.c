@@ -184,7 +184,7 @@ run(FunctionCallInfo fcinfo, const char *function, int request_arg, void (*parse
 	 * table.  And a snapshot may have given the table another OID meanwhile.
 	 */
 	if (result->table_id == 0 && !result->replayed)
-		result->table_id = paxos_call_op(&call, call.n_guards)->table->table_id;
+		result->table_id = paxos_call_op(&call, call.n_comparisons)->table->table_id;
 	relid = result->table_id == 0 ? InvalidOid : paxos_table_relid(result->table_id);
 	if (result->failed)
 	{

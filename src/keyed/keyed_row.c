@@ -849,18 +849,18 @@ apply_txn(PaxosApply *apply, const PaxosTxn *txn, bool want_previous, PaxosComma
 
 	memset(result, 0, sizeof(*result));
 	begin_command(apply);
-	if (!tables_exist(apply, &txn->guards, result) ||
+	if (!tables_exist(apply, &txn->comparisons, result) ||
 		!tables_exist(apply, &txn->then_ops, result) ||
 		!tables_exist(apply, &txn->else_ops, result))
 		return;
 
 	apply->in_list = true;
 	apply->list_began = GetCurrentCommandId(true);
-	for (int i = 0; i < txn->guards.n && held; i++)
+	for (int i = 0; i < txn->comparisons.n && held; i++)
 	{
 		PaxosCommandResult one;
 
-		apply_keyed(apply, &txn->guards.ops[i], false, &one);
+		apply_keyed(apply, &txn->comparisons.ops[i], false, &one);
 		held = one.applied;
 		if (one.failed)
 		{
@@ -870,8 +870,8 @@ apply_txn(PaxosApply *apply, const PaxosTxn *txn, bool want_previous, PaxosComma
 	}
 	list = held ? &txn->then_ops : &txn->else_ops;
 	if (!result->failed)
-		apply_in_order(apply, list, txn->guards.n + (held ? 0 : txn->then_ops.n), want_previous,
-					   result);
+		apply_in_order(apply, list, txn->comparisons.n + (held ? 0 : txn->then_ops.n),
+					   want_previous, result);
 	apply->in_list = false;
 	if (result->failed)
 		return;

@@ -7,7 +7,7 @@
 
 #include "apply/command.h"
 
-/* One operation, a list, or guards with two lists.  For the last, 'applied' says whether the guards held. */
+/* One operation, a list, or comparisons with two lists.  For the last, 'applied' says whether the comparisons held. */
 extern void paxos_keyed_execute(const PaxosCommandCall *call, PaxosCommandResult *result);
 
 #endif /* PAXOS_KEYED_KEYED_ROW_H */

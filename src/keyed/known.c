@@ -291,7 +291,7 @@ paxos_known_learn(PaxosCommand *command, const PaxosCommandResult *result)
 	met = result->constraint_name != NULL ? atoi(result->constraint_name) : 0;
 	if (command->kind == PAXOS_COMMAND_TXN)
 	{
-		lists[0] = &command->u.txn.guards;
+		lists[0] = &command->u.txn.comparisons;
 		lists[1] = &command->u.txn.then_ops;
 		lists[2] = &command->u.txn.else_ops;
 	}

@@ -59,7 +59,7 @@ static const PaxosKeyedOp *
 find(const PaxosCommand *command, Test test)
 {
 	const PaxosTxn *txn = &command->u.txn;
-	const PaxosKeyedList *lists[] = {&txn->guards, &txn->then_ops, &txn->else_ops};
+	const PaxosKeyedList *lists[] = {&txn->comparisons, &txn->then_ops, &txn->else_ops};
 	const PaxosKeyedOp *op = NULL;
 
 	AcceptInvalidationMessages();

@@ -85,7 +85,7 @@ static void
 place_error_context(void *arg)
 {
 	const PaxosCall *call = arg;
-	int then_begins = call->n_guards;
+	int then_begins = call->n_comparisons;
 	int else_begins = then_begins + call->n_then;
 
 	if (call->at >= else_begins)
@@ -300,7 +300,7 @@ parse_txn(PaxosCall *call)
 						errmsg("paxos_txn() does not support paxos.fence"),
 						errhint("RESET paxos.fence, and put {\"lock\": %s} in \"compare\".",
 								paxos_fence)));
-	read_list(call, 0, "compare", &call->n_guards);
+	read_list(call, 0, "compare", &call->n_comparisons);
 	read_list(call, 1, "then_ops", &call->n_then);
 	read_list(call, 2, "else_ops", &n_else);
 }

@@ -156,7 +156,7 @@ reject_unseen_writes(void)
 }
 
 void
-paxos_large_object_before_commit(void)
+paxos_large_object_watch_before_commit(void)
 {
 	ResourceOwner caller = CurrentResourceOwner;
 

@@ -9,7 +9,7 @@
 
 extern PaxosAccessHandler paxos_large_object_access;
 
-extern void paxos_large_object_before_commit(void);
+extern void paxos_large_object_watch_before_commit(void);
 extern void paxos_large_object_watch_end(void);
 
 #endif /* PAXOS_LARGE_OBJECTS_WATCH_H */

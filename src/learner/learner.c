@@ -9,7 +9,7 @@
  *
  * States, of the process:
  *
- *	idle		no extension, no cluster, fenced or removed: looks again now and then
+ *	idle		no extension, no cluster, quarantined or removed: looks again now and then
  *	following	applies what is chosen as it comes
  *	behind		fetches, because the stream began above what this node knows
  *	stuck		the slot after the watermark cannot be applied here; retried with
@@ -71,7 +71,7 @@
 #include "replicated/held.h"
 #include "replicated/parts.h"
 #include "replicated/session_preload.h"
-#include "roles/fence.h"
+#include "roles/ddl_pause.h"
 #include "session/doomed.h"
 #include "session/missed_ddl.h"
 #include "session/queue.h"
@@ -146,7 +146,7 @@ take_leave(void)
 	now = paxos_shared->membership;
 	LWLockRelease(paxos_identity_lock);
 	if (!paxos_takes_part(now) && now != PAXOS_NO_DATABASE && now != PAXOS_FORMING)
-		paxos_queue_turn_away(paxos_learner.removal_applied);
+		paxos_queue_reject_waiting(paxos_learner.removal_applied);
 	return false;
 }
 
@@ -193,7 +193,7 @@ look_around(void)
 		paxos_upgrade_script(false);
 		StartTransactionCommand();
 		PushActiveSnapshot(GetTransactionSnapshot());
-		paxos_mark_load();
+		paxos_closed_load();
 		now = paxos_node_load();
 		if (now == PAXOS_REMOVED)
 			paxos_close_if_replicated();

@@ -83,7 +83,7 @@
 #include "replicated/turn.h"
 #include "replicated/watermark.h"
 #include "replicated/window.h"
-#include "roles/fence.h"
+#include "roles/ddl_pause.h"
 #include "session/fitness.h"
 #include "session/queue.h"
 #include "session/running_command.h"

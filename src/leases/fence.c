@@ -23,7 +23,7 @@
  * shows that the token holds its lock, and gets a new snapshot (reads/read_consistency.c).
  *
  * Keyed operations are no transactions: with a fence, statements go the way of write sets
- * (keyed/plan.c), definitions that of transactions (ddl/origin/retry.c), and functions send a guard, which is
+ * (keyed/plan.c), definitions that of transactions (ddl/origin/retry.c), and functions send a comparison, which is
  * judged at the slot (keyed/call.c).  So does paxos_txn() where its caller says {"lock": token}.
  *
  * State: the setting and the fence of the last commit, in this process.
@@ -163,15 +163,15 @@ paxos_fence_token(void)
 }
 
 void
-paxos_fence_guard(PaxosKeyedOp *guard, int64 held)
+paxos_fence_comparison(PaxosKeyedOp *comparison, int64 held)
 {
-	memset(guard, 0, sizeof(*guard));
-	guard->verb = PAXOS_VERB_HOLDS;
-	guard->table_id = PAXOS_LOCK_TABLE_ID;
-	guard->n_key = 1;
-	guard->key = palloc0(sizeof(PaxosColumn));
-	guard->key->attnum = PAXOS_LOCK_TOKEN;
-	guard->key->text = psprintf(INT64_FORMAT, held);
+	memset(comparison, 0, sizeof(*comparison));
+	comparison->verb = PAXOS_VERB_HOLDS;
+	comparison->table_id = PAXOS_LOCK_TABLE_ID;
+	comparison->n_key = 1;
+	comparison->key = palloc0(sizeof(PaxosColumn));
+	comparison->key->attnum = PAXOS_LOCK_TOKEN;
+	comparison->key->text = psprintf(INT64_FORMAT, held);
 }
 
 /* Does the token hold its lock, and by which row? */

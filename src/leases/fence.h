@@ -30,10 +30,10 @@ extern void paxos_fence_put(PaxosPartRows *rows);
 extern void paxos_fence_check(void);
 
 /*
- * For a keyed operation, which is no transaction: a guard that the token holds its lock; and what to
+ * For a keyed operation, which is no transaction: a comparison that the token holds its lock; and what to
  * raise if it did not.
  */
-extern void paxos_fence_guard(PaxosKeyedOp *guard, int64 held);
+extern void paxos_fence_comparison(PaxosKeyedOp *comparison, int64 held);
 extern int64 paxos_fence_token(void);
 extern void paxos_fence_raise_not_held(void);
 

@@ -6,7 +6,7 @@
  * Owns: the beat of this node, and looking at the tables.  Not its business: when anything is due
  * (core/px_keeper.c), what clients call (leases/session.c), what they are told (leases/lease_table.c).
  *
- * One turn, again and again:
+ * One cycle, again and again:
  *
  *	look	at paxos.keeper, and at paxos.session if that has changed
  *	beat	if it is due: a command, awaited; then look again
@@ -35,7 +35,7 @@
  * deadlocks across nodes (deadlocks/detector.c).
  *
  * State: what the judge of other nodes has seen, and when.  A crash forgets it, and the time of those
- * begins anew.  An error in a turn is said in the log, once, and the next turn tries again.
+ * begins anew.  An error in a cycle is said in the log, once, and the next cycle tries again.
  */
 #include "postgres.h"
 
@@ -394,7 +394,7 @@ end_of_node(const px_pulse *p)
 	unsigned rank = rank_for(p->node);
 	PaxosTxn txn = {0};
 	PaxosCommandResult result;
-	PaxosKeyedOp *guard;
+	PaxosKeyedOp *comparison;
 	px_judged *over[END_AT_ONCE];
 	int n = 0;
 
@@ -407,9 +407,9 @@ end_of_node(const px_pulse *p)
 	}
 	if (n == 0)
 		return false;
-	guard = paxos_row_op(&txn.guards, PAXOS_VERB_EXISTS, PAXOS_KEEPER_TABLE_ID);
-	paxos_row_key(guard, PAXOS_KEEPER_NODE, paxos_row_int(p->node));
-	paxos_row_where(guard, PAXOS_KEEPER_BEAT, paxos_row_int(p->beat));
+	comparison = paxos_row_op(&txn.comparisons, PAXOS_VERB_EXISTS, PAXOS_KEEPER_TABLE_ID);
+	paxos_row_key(comparison, PAXOS_KEEPER_NODE, paxos_row_int(p->node));
+	paxos_row_where(comparison, PAXOS_KEEPER_BEAT, paxos_row_int(p->beat));
 	submit(&txn, &result);
 	if (!result.applied)
 		return false;
@@ -447,7 +447,7 @@ clear_tables(void)
 
 	for (int64 id = PAXOS_KEEPER_TABLE_ID; id <= PAXOS_LOCK_TABLE_ID; id++)
 	{
-		PaxosKeyedOp *op = paxos_row_op(&command.u.txn.guards, PAXOS_VERB_EXISTS, id);
+		PaxosKeyedOp *op = paxos_row_op(&command.u.txn.comparisons, PAXOS_VERB_EXISTS, id);
 
 		paxos_row_key(op, first_key, "0");
 		if (id == PAXOS_LOCK_TABLE_ID)
@@ -486,7 +486,7 @@ static px_usec trim_again = 0;
 /* When the sweep has work again. */
 static px_usec sweep_at = 0;
 
-/* A step of a turn, in a transaction of its own. */
+/* A step of a cycle, in a transaction of its own. */
 typedef enum Step
 {
 	LOOK,
@@ -589,7 +589,7 @@ judge_error(const ErrorData *edata)
 }
 
 static Outcome
-guarded(Step step)
+try_step(Step step)
 {
 	volatile Outcome outcome = FAILED;
 
@@ -632,20 +632,20 @@ next_beat(void)
 static bool
 sweep(void)
 {
-	Outcome released = guarded(RELEASE_LOCKS);
+	Outcome released = try_step(RELEASE_LOCKS);
 	Outcome examined;
 
 	if (released == DONE)
-		released = guarded(RELEASE_LOCKS); /* sees that they are gone */
-	examined = guarded(EXAMINE);
+		released = try_step(RELEASE_LOCKS); /* sees that they are gone */
+	examined = try_step(EXAMINE);
 	if (examined == OVERTAKEN)
 		paxos_sweep_conflict();
-	return guarded(DISPATCH) != FAILED && released != FAILED && examined != FAILED;
+	return try_step(DISPATCH) != FAILED && released != FAILED && examined != FAILED;
 }
 
 /* How long it may sleep then; 0: until the tables change. */
 static px_usec
-turn(void)
+run_cycle(void)
 {
 	px_usec now;
 	px_usec next;
@@ -668,9 +668,9 @@ turn(void)
 	{
 		blocked = false;
 		if (!tables_are_free())
-			(void) guarded(CLEAR_TABLES);
+			(void) try_step(CLEAR_TABLES);
 	}
-	switch (guarded(LOOK))
+	switch (try_step(LOOK))
 	{
 		case NOTHING:
 			return 0;
@@ -682,24 +682,24 @@ turn(void)
 
 	if (beat_interval != 0 && paxos_now_us() >= next_beat())
 	{
-		if (behind && guarded(CATCH_UP) != DONE)
+		if (behind && try_step(CATCH_UP) != DONE)
 			return Min(beat_interval / 4, AGAIN_US);
 		tried_at = paxos_now_us();
 		unproved = true;
-		if (guarded(BEAT) != DONE)
+		if (try_step(BEAT) != DONE)
 			return 1;
-		looked = guarded(LOOK_BEHIND_BEAT);
+		looked = try_step(LOOK_BEHIND_BEAT);
 		unproved = looked == OVERTAKEN || looked == FAILED;
-		while (!unproved && guarded(END_OF_NODES) == DONE)
+		while (!unproved && try_step(END_OF_NODES) == DONE)
 		{
 			if (paxos_now_us() >= tried_at + beat_interval)
 				return 1;
-			(void) guarded(END_OWN);
+			(void) try_step(END_OWN);
 		}
 	}
-	busy = guarded(END_OWN) == DONE;
+	busy = try_step(END_OWN) == DONE;
 	if (busy)
-		(void) guarded(LOOK);
+		(void) try_step(LOOK);
 	swept = sweep();
 	if (busy || blocked)
 		return 1;
@@ -744,8 +744,8 @@ detect_deadlocks(void)
 
 	if (at == 0 || at > paxos_now_us())
 		return at;
-	return guarded(DETECT_DEADLOCKS) == DONE ? paxos_deadlock_detect_at()
-											 : paxos_now_us() + AGAIN_US;
+	return try_step(DETECT_DEADLOCKS) == DONE ? paxos_deadlock_detect_at()
+											  : paxos_now_us() + AGAIN_US;
 }
 
 /* The same. */
@@ -756,7 +756,7 @@ expire_rows(void)
 
 	if (!paxos_member_here())
 		return 0;
-	if (at != 0 && at <= paxos_now_us() && guarded(EXPIRE) != DONE)
+	if (at != 0 && at <= paxos_now_us() && try_step(EXPIRE) != DONE)
 		return paxos_now_us() + AGAIN_US;
 	return paxos_expiry_next();
 }
@@ -774,9 +774,9 @@ one_round(void)
 	ResetLatch(MyLatch);
 
 	prefer_at = paxos_prefer();
-	sleep = turn();
+	sleep = run_cycle();
 	turned_at = paxos_now_us();
-	if (paxos_member_here() && guarded(TRIM) != DONE)
+	if (paxos_member_here() && try_step(TRIM) != DONE)
 		trim_again = AGAIN_US;
 	if (sleep != 0)
 		sleep -= Min(sleep - 1, paxos_now_us() - turned_at);
@@ -784,7 +784,7 @@ one_round(void)
 		sleep = sleep == 0 ? trim_again : Min(sleep, trim_again);
 	paxos_kept_sleeps(sleep);
 
-	/* A session that was opened during the turn may not have woken the keeper. */
+	/* A session that was opened during the cycle may not have woken the keeper. */
 	if (sleep != 0)
 		sleep = shorter(sleep, px_beat_interval(paxos_kept_shortest()));
 	(void) pgstat_report_stat(sleep == 0 || sleep > LISTEN_US); /* autovacuum lives on it */

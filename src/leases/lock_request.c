@@ -139,8 +139,8 @@ position(void)
 static void
 require_lease(PaxosTxn *txn, int64 session)
 {
-	paxos_session_require(paxos_row_op(&txn->guards, PAXOS_VERB_EXISTS, PAXOS_SESSION_TABLE_ID),
-						  session);
+	paxos_session_require(
+		paxos_row_op(&txn->comparisons, PAXOS_VERB_EXISTS, PAXOS_SESSION_TABLE_ID), session);
 }
 
 static void
@@ -216,26 +216,26 @@ raise_ended(int64 session)
 					errhint("Open another session, and acquire the lock with it.")));
 }
 
-typedef enum Standing
+typedef enum RequestStatus
 {
 	WAITS,
 	HOLDS,
 	GONE, /* the place, and not the session */
 	ENDED /* the session */
-} Standing;
+} RequestStatus;
 
-static Standing
+static RequestStatus
 look(const PaxosPlace *place)
 {
 	Snapshot snapshot = RegisterSnapshot(GetLatestSnapshot());
 	bool lives = paxos_place_owner(place->session, snapshot, NULL);
-	Standing standing = GONE;
+	RequestStatus status = GONE;
 	PaxosPlace found;
 
 	if (lives && paxos_place_of_token(place->token, snapshot, &found))
-		standing = paxos_place_holds(place, snapshot) ? HOLDS : WAITS;
+		status = paxos_place_holds(place, snapshot) ? HOLDS : WAITS;
 	UnregisterSnapshot(snapshot);
-	return lives ? standing : ENDED;
+	return lives ? status : ENDED;
 }
 
 /* Would a new place at the end of the queue have to wait? */
@@ -330,7 +330,7 @@ is_vouched_for(int64 session)
 }
 
 /* WAITS: not in time, or it steps back. */
-static Standing
+static RequestStatus
 wait_for_lock(PaxosPlaceCall *call, px_usec deadline)
 {
 	/* It must step back before the upgrade is taken for a deadlock. */
@@ -341,7 +341,7 @@ wait_for_lock(PaxosPlaceCall *call, px_usec deadline)
 	px_usec looks_at = 0; /* the first look comes at once: the lock may be free */
 	bool joined = false;
 	bool called = false;
-	Standing standing = WAITS;
+	RequestStatus status = WAITS;
 
 	for (;;)
 	{
@@ -351,12 +351,12 @@ wait_for_lock(PaxosPlaceCall *call, px_usec deadline)
 		MemoryContextSwitchTo(round);
 		if (called || now >= looks_at || now >= deadline)
 		{
-			Standing seen = look(&call->place);
+			RequestStatus seen = look(&call->place);
 
 			if (seen == GONE || seen == ENDED ||
 				(seen == HOLDS && is_vouched_for(call->place.session)))
 			{
-				standing = seen;
+				status = seen;
 				break;
 			}
 			looks_at = now + (seen == HOLDS ? CLIENT_US : LOOK_US);
@@ -384,7 +384,7 @@ wait_for_lock(PaxosPlaceCall *call, px_usec deadline)
 	paxos_lock_wait_leave();
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(round);
-	return standing;
+	return status;
 }
 
 static void
@@ -466,7 +466,7 @@ paxos_place_take(PaxosPlaceCall *call, px_usec deadline)
 	bool got = false;
 	PaxosTxn txn = {0};
 	PaxosPlace wanted;
-	Standing standing;
+	RequestStatus status;
 	bool waits;
 
 	/* Who only tries takes no place that others would see before them. */
@@ -488,15 +488,15 @@ paxos_place_take(PaxosPlaceCall *call, px_usec deadline)
 		do
 		{
 			*place = wanted;
-			standing = ENDED;
+			status = ENDED;
 			if (!ask(call))
 				break;
 			paxos_waits_subject(place->token);
-			standing = call->free && is_vouched_for(place->session) ? HOLDS
-																	: wait_for_lock(call, deadline);
-		} while (standing == GONE);
-		got = standing == HOLDS;
-		if (standing == ENDED)
+			status = call->free && is_vouched_for(place->session) ? HOLDS
+																  : wait_for_lock(call, deadline);
+		} while (status == GONE);
+		got = status == HOLDS;
+		if (status == ENDED)
 		{
 			/* Its places are gone with it.  An advisory lock is requested under a new session. */
 			call->asked = false;
@@ -532,10 +532,10 @@ paxos_place_upgrade(const PaxosPlace *place, const PaxosPlace *upgrade)
 	/* If that request leaves before this command's slot, the shared ones behind it get the lock. */
 	if (barrier.token != 0)
 	{
-		op = paxos_row_op(&txn.guards, PAXOS_VERB_EXISTS, PAXOS_SESSION_TABLE_ID);
+		op = paxos_row_op(&txn.comparisons, PAXOS_VERB_EXISTS, PAXOS_SESSION_TABLE_ID);
 		paxos_row_key(op, PAXOS_SESSION_ID, paxos_row_int(barrier.session));
 		paxos_row_where(op, PAXOS_SESSION_ENDED, "");
-		paxos_row_where(add_op(&txn.guards, PAXOS_VERB_EXISTS, &barrier), PAXOS_LOCK_TOKEN,
+		paxos_row_where(add_op(&txn.comparisons, PAXOS_VERB_EXISTS, &barrier), PAXOS_LOCK_TOKEN,
 						paxos_row_int(barrier.token));
 	}
 	op = add_op(&txn.then_ops, PAXOS_VERB_UPDATE, place);

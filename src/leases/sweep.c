@@ -73,14 +73,14 @@ typedef struct Ended
 	List *tasks;
 } Ended;
 
-typedef struct Turn
+typedef struct LastSweep
 {
 	Oid owner;          /* hash key */
 	px_usec started_us; /* of its last sweeper */
-} Turn;
+} LastSweep;
 
 static HTAB *ended = NULL;
-static HTAB *turns = NULL;
+static HTAB *last_sweeps = NULL;
 static px_node this_node = 0;
 
 /* The sessions that were examined last. */
@@ -134,9 +134,10 @@ paxos_sweep_note(const PaxosSessionRow *rows, int n, px_node self)
 	{
 		HASHCTL ctl = {
 			.keysize = sizeof(int64), .entrysize = sizeof(Ended), .hash = paxos_secret_hash};
-		HASHCTL turn_ctl = {.keysize = sizeof(Oid), .entrysize = sizeof(Turn)};
+		HASHCTL last_sweep_ctl = {.keysize = sizeof(Oid), .entrysize = sizeof(LastSweep)};
 
-		turns = hash_create("paxos sweepers' turns", 16, &turn_ctl, HASH_ELEM | HASH_BLOBS);
+		last_sweeps =
+			hash_create("paxos sweepers' turns", 16, &last_sweep_ctl, HASH_ELEM | HASH_BLOBS);
 		ended = hash_create("paxos ended sessions", 64, &ctl, HASH_ELEM | HASH_FUNCTION);
 	}
 	this_node = self;
@@ -548,18 +549,18 @@ typedef struct Candidate
 {
 	int64 session;
 	Task *task;
-	px_usec turn_us; /* when its owner last had a sweeper; 0: never */
+	px_usec last_sweep_us; /* when its owner last had a sweeper; 0: never */
 } Candidate;
 
-static Turn *
-turn_of(Oid owner)
+static LastSweep *
+last_sweep_of(Oid owner)
 {
 	bool found;
-	Turn *turn = hash_search(turns, &owner, HASH_ENTER, &found);
+	LastSweep *last_sweep = hash_search(last_sweeps, &owner, HASH_ENTER, &found);
 
 	if (!found)
-		turn->started_us = 0;
-	return turn;
+		last_sweep->started_us = 0;
+	return last_sweep;
 }
 
 /* New tasks first, then those of failed batches, then those that have failed themselves. */
@@ -569,7 +570,7 @@ rank(const Task *task)
 	return task->singly + task->failed;
 }
 
-/* The turn counts before the rank, because an owner can always have new tasks. */
+/* The time of the owner's last sweep counts before the rank, because an owner can always have new tasks. */
 static int
 by_priority(const ListCell *a, const ListCell *b)
 {
@@ -577,8 +578,8 @@ by_priority(const ListCell *a, const ListCell *b)
 	const Candidate *y = lfirst(b);
 
 	CHECK_FOR_INTERRUPTS();
-	if (x->turn_us != y->turn_us)
-		return x->turn_us > y->turn_us ? 1 : -1;
+	if (x->last_sweep_us != y->last_sweep_us)
+		return x->last_sweep_us > y->last_sweep_us ? 1 : -1;
 	if (rank(x->task) != rank(y->task))
 		return rank(x->task) - rank(y->task);
 	return (x->task->due_us > y->task->due_us) - (x->task->due_us < y->task->due_us);
@@ -609,7 +610,7 @@ due_tasks(px_usec now)
 
 			if (!can_start(candidate.task) || candidate.task->due_us > now)
 				continue;
-			candidate.turn_us = turn_of(candidate.task->owner)->started_us;
+			candidate.last_sweep_us = last_sweep_of(candidate.task->owner)->started_us;
 			due = lappend(due, memcpy(palloc(sizeof(candidate)), &candidate, sizeof(candidate)));
 		}
 	}
@@ -641,7 +642,7 @@ start_job(const Task *task, List *due)
 		qsort(job.sessions, job.n, sizeof(int64), paxos_compare_sessions);
 	if (!paxos_sweep_job_start(&job, new_task_waits))
 		return false;
-	turn_of(task->owner)->started_us = paxos_now_us();
+	last_sweep_of(task->owner)->started_us = paxos_now_us();
 	return true;
 }
 

@@ -6,7 +6,7 @@
  * the first node is down, so the names must be in the log.  They are the entries of paxos.logical_progress that have no subscription.
  *
  * PostgreSQL has no hook for a new slot, but each has to decode a record of running transactions before it becomes persistent.
- * An error there drops it, in a walsender as in a function.  That process must neither write nor take a snapshot, so it sends an errand.
+ * An error there drops it, in a walsender as in a function.  That process must neither write nor take a snapshot, so it starts a database worker.
  * A copy decodes nothing, and is claimed when its transaction commits.
  *
  * Each node writes only its own entries, and looks for those of the others afterwards.  So of two concurrent claims, at least the later
@@ -34,7 +34,7 @@
 #include "acceptor/configuration.h"
 #include "base/clusters.h"
 #include "base/compat.h"
-#include "base/errand.h"
+#include "base/database_worker.h"
 #include "base/error.h"
 #include "base/require.h"
 #include "base/settings.h"
@@ -231,7 +231,7 @@ claim(const void *name)
 		return NULL;
 	check_other_members(name);
 	update_entries();
-	paxos_errand_commit();
+	paxos_database_worker_commit();
 	check_other_members(name);
 	return NULL;
 }
@@ -243,7 +243,7 @@ send_claim(void *name)
 	{
 		if (paxos_shared_of(cluster)->database_oid == MyDatabaseId &&
 			paxos_takes_part(paxos_shared_of(cluster)->membership))
-			(void) paxos_errand(cluster, MyDatabaseId, claim, name, strlen(name) + 1);
+			(void) paxos_database_worker_call(cluster, MyDatabaseId, claim, name, strlen(name) + 1);
 	}
 }
 

@@ -5,7 +5,7 @@
  * A further database of version 1.4 has given its members ids of its own, and its ballots, entries and sequences contain them.
  * Users see those of the root instead.  A node that the root does not know, such as a former member, keeps its id.
  *
- * State: the pairs, in each cluster's shared memory.  The steward finds them anew after a start.
+ * State: the pairs, in each cluster's shared memory.  The launcher finds them anew after a start.
  */
 #include "postgres.h"
 

@@ -11,7 +11,7 @@
 extern int paxos_shown_id(px_node node);
 extern px_node paxos_node_shown_as(int id);
 
-/* For the steward: members[i] of that cluster is in_root[i]. */
+/* For the launcher: members[i] of that cluster is in_root[i]. */
 extern void paxos_shown_ids_set(int cluster, const px_node *members, const px_node *in_root, int n);
 
 #endif /* PAXOS_NET_NODE_IDS_H */

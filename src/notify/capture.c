@@ -203,7 +203,7 @@ paxos_notified_replace(FuncExpr *call)
 
 /* What a subtransaction and those in it have said stands at the end. */
 void
-paxos_notified_at_rollback(SubTransactionId ended)
+paxos_notify_capture_at_rollback(SubTransactionId ended)
 {
 	while (n_said > 0 && said_in[n_said - 1] >= ended)
 	{
@@ -214,7 +214,7 @@ paxos_notified_at_rollback(SubTransactionId ended)
 }
 
 void
-paxos_notified_forget(void)
+paxos_notify_capture_forget(void)
 {
 	said = NULL;
 	said_in = NULL;

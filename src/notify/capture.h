@@ -27,7 +27,7 @@ extern bool paxos_notified_by_log(void);
 /* In a query that is about to be planned: a call of pg_notify() becomes one that is heard here. */
 extern void paxos_notified_replace(FuncExpr *call);
 
-extern void paxos_notified_at_rollback(SubTransactionId ended);
-extern void paxos_notified_forget(void);
+extern void paxos_notify_capture_at_rollback(SubTransactionId ended);
+extern void paxos_notify_capture_forget(void);
 
 #endif /* PAXOS_NOTIFY_CAPTURE_H */

@@ -111,7 +111,7 @@ paxos_prefetch_add_ops(PaxosLook *look, PaxosPrefetchQueue *queue, px_slot slot,
 		add_list(look, queue, slot, &command->u.list);
 	else if (command->kind == PAXOS_COMMAND_TXN)
 	{
-		add_list(look, queue, slot, &command->u.txn.guards);
+		add_list(look, queue, slot, &command->u.txn.comparisons);
 		add_list(look, queue, slot, &command->u.txn.then_ops);
 		add_list(look, queue, slot, &command->u.txn.else_ops);
 	}
@@ -121,7 +121,7 @@ int
 paxos_prefetch_count_ops(const PaxosCommand *command)
 {
 	if (command->kind == PAXOS_COMMAND_TXN)
-		return command->u.txn.guards.n + command->u.txn.then_ops.n + command->u.txn.else_ops.n;
+		return command->u.txn.comparisons.n + command->u.txn.then_ops.n + command->u.txn.else_ops.n;
 	return command->kind == PAXOS_COMMAND_LIST ? command->u.list.n
 											   : command->kind == PAXOS_COMMAND_KEYED;
 }

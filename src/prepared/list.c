@@ -7,7 +7,7 @@
  * A transaction manager forgets a branch that it does not find.  So the list takes a read index whatever
  * paxos.read_consistency says, and relies on no clock.  A node that cannot get one raises an error.
  *
- * The other databases of a replicated server are asked by errands.  They must not make the list fail, so one that has no read
+ * The other databases of a replicated server are asked by database workers.  They must not make the list fail, so one that has no read
  * index within an election timeout shows what this node has applied.  One that cannot be asked shows its pins, without owners.
  *
  * No state.
@@ -27,7 +27,7 @@
 
 #include "base/builtin_call.h"
 #include "base/compat.h"
-#include "base/errand.h"
+#include "base/database_worker.h"
 #include "base/error.h"
 #include "base/places.h"
 #include "base/require.h"
@@ -39,7 +39,7 @@
 #include "prepared/table.h"
 #include "replicated/pins.h"
 #include "replicated/server.h"
-#include "roles/fence.h"
+#include "roles/ddl_pause.h"
 #include "session/wait.h"
 #include "tables/table.h"
 
@@ -170,7 +170,7 @@ paxos_is_prepared_elsewhere(const char *gid)
 	return false;
 }
 
-/* An errand.  Returns the structs in hex. */
+/* Runs in a database worker.  Returns the structs in hex. */
 static char *
 list_there(const void *argument)
 {
@@ -202,8 +202,8 @@ ask(void *arg)
 	Asking *asking = arg;
 	const Size size = 2 * sizeof(PaxosPreparedXact);
 
-	for (const char *hex = paxos_errand_in(asking->cluster, list_there, NULL, 0); *hex != '\0';
-		 hex += size)
+	for (const char *hex = paxos_database_worker_call_in(asking->cluster, list_there, NULL, 0);
+		 *hex != '\0'; hex += size)
 	{
 		asking->xacts = lappend(asking->xacts, palloc_object(PaxosPreparedXact));
 		(void) hex_decode(hex, size, llast(asking->xacts));

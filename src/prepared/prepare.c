@@ -290,7 +290,7 @@ paxos_prepare_hidden(char *gid)
 	if (paxos_commit_begun())
 		elog(ERROR, "a write set was certified before the roles of its transaction");
 	paxos_dependents_before_commit();
-	paxos_refuse_unreplaced_calls();
+	paxos_sequence_calls_refuse_unreplaced();
 	paxos_beside_commit();
 	if ((MyXactFlags & XACT_FLAGS_ACCESSEDTEMPNAMESPACE) != 0)
 		refuse_beside_roles("used temporary objects");
@@ -319,7 +319,7 @@ keep_settings(void)
 
 /* The rollback has put back the user of before, but not the setting "role". */
 void
-paxos_prepared_at_abort(void)
+paxos_prepare_at_abort(void)
 {
 	if (keeps_settings)
 		SetUserIdAndSecContext(GetOuterUserId(), 0);

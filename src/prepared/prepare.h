@@ -13,6 +13,6 @@ extern void paxos_prepared_statement(PaxosUtility *u);
 /* At XACT_EVENT_PRE_COMMIT: prepares the write set, if there is one, for roles/mixed.c.  The transaction is then to be undone. */
 extern void paxos_prepare_hidden(char *gid);
 
-extern void paxos_prepared_at_abort(void);
+extern void paxos_prepare_at_abort(void);
 
 #endif /* PAXOS_PREPARED_PREPARE_H */

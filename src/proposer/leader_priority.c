@@ -53,7 +53,7 @@
 #define ANSWER_MS 2000
 
 /* So long one cluster of this server waits for another that has been promised leadership. */
-#define TURN_US (5 * SECOND)
+#define PERMIT_US (5 * SECOND)
 
 /* A difference that no server reaches: only the priority counts. */
 #define NO_SHARE (2 * PAXOS_MAX_CLUSTERS)
@@ -90,12 +90,12 @@ paxos_show_databases_led(void)
 
 /* One cluster of this server at a time. */
 static bool
-take_turn(px_usec now)
+take_permit(px_usec now)
 {
 	uint64 until = pg_atomic_read_u64(&paxos_shared_of(0)->spreading_until);
 
 	return until <= now && pg_atomic_compare_exchange_u64(&paxos_shared_of(0)->spreading_until,
-														  &until, now + TURN_US);
+														  &until, now + PERMIT_US);
 }
 
 /* False: it was not asked, or has not answered.  'agrees': it hands over. */
@@ -139,7 +139,7 @@ ask(px_node leader, int leading, volatile bool *agrees)
 
 /* What goes wrong is no more than a member that does not lead. */
 static bool
-ask_guarded(px_node leader, int leading, volatile bool *agrees)
+try_asking(px_node leader, int leading, volatile bool *agrees)
 {
 	volatile bool answered = false;
 
@@ -210,11 +210,11 @@ paxos_prefer(void)
 	if (leader == 0 || !voter || paxos_grade(self) != PX_FIT || now < due ||
 		(leader == asked && leading >= asked_leading && priority <= asked_priority &&
 		 now < due + ASK_AGAIN_US) ||
-		(shares && !take_turn(now)))
+		(shares && !take_permit(now)))
 		return now + LOOK_US;
 
 	/* who has not answered, or was not asked because this node is behind, is asked soon */
-	asked = ask_guarded(leader, leading, &agrees) ? leader : 0;
+	asked = try_asking(leader, leading, &agrees) ? leader : 0;
 	asked_leading = leading;
 	asked_priority = priority;
 	if (shares && !agrees)

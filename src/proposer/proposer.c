@@ -7,7 +7,7 @@
  * and when is the core's, sessions are session/queue.c's.
  *
  * The process has two states.  *Idle*: no database, no extension, no cluster, or
- * fenced; it looks again every few seconds and when its latch is set, and does
+ * quarantined; it looks again every few seconds and when its latch is set, and does
  * nothing else.  A *life*: this node is a member; the proposer's core runs under
  * one incarnation, raised and flushed before anything is numbered in it
  * (protocol.md § 1).  A life ends when this node is no longer a member, and the
@@ -704,7 +704,7 @@ reload_settings(PaxosLife *life)
 	ConfigReloadPending = false;
 	ProcessConfigFile(PGC_SIGHUP);
 
-	/* fsync may have been switched off: that fences the node (protocol.md § 10),
+	/* fsync may have been switched off: that quarantines the node (protocol.md § 10),
 	 * and check_identity() will see it */
 	(void) paxos_look_up_membership();
 	retime(life);
@@ -913,7 +913,7 @@ live(void)
 }
 
 /*
- * Is this node a member in good standing, and no copy of one that lives?  A twin
+ * Is this node an active member, and no copy of one that lives?  A twin
  * is looked for again: it may be gone.
  */
 static bool
@@ -921,7 +921,8 @@ may_live(void)
 {
 	PaxosMembership membership = paxos_look_up_membership();
 
-	if (membership == PAXOS_FENCED && paxos_shared->twin_seen && paxos_identity_check_address())
+	if (membership == PAXOS_QUARANTINED && paxos_shared->twin_seen &&
+		paxos_identity_check_address())
 		membership = paxos_look_up_membership();
 	return membership == PAXOS_MEMBER &&
 		   (paxos_identity_check_address() || paxos_look_up_membership() == PAXOS_MEMBER);

@@ -726,7 +726,7 @@ paxos_read_utility(PaxosUtility *u)
 }
 
 void
-paxos_read_forget(void)
+paxos_read_consistency_forget(void)
 {
 	block = nothing;
 	block_target = 0;

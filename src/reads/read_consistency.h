@@ -34,6 +34,6 @@ extern PaxosExecutorHandler paxos_read_start;
 extern PaxosExecutorHandler paxos_read_within;
 extern PaxosUtilityHandler paxos_read_utility;
 
-extern void paxos_read_forget(void);
+extern void paxos_read_consistency_forget(void);
 
 #endif /* PAXOS_READS_READ_CONSISTENCY_H */

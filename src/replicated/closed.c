@@ -76,23 +76,23 @@ static bool may_have_changed = false;
 static Ending ending[PAXOS_MAX_ALL_CLUSTERS];
 
 Size
-paxos_mark_shmem_size(void)
+paxos_closed_shmem_size(void)
 {
 	return MAXALIGN(sizeof(pg_atomic_uint64) * PAXOS_MAX_ALL_CLUSTERS);
 }
 
 void
-paxos_mark_shmem_init(void)
+paxos_closed_shmem_init(void)
 {
 	bool found;
 
-	marks = ShmemInitStruct("paxos closed databases", paxos_mark_shmem_size(), &found);
+	marks = ShmemInitStruct("paxos closed databases", paxos_closed_shmem_size(), &found);
 	for (int i = 0; !found && i < PAXOS_MAX_ALL_CLUSTERS; i++)
 		pg_atomic_init_u64(&marks[i], PAXOS_MARK_UNKNOWN);
 }
 
 pg_atomic_uint64 *
-paxos_mark_of(int cluster)
+paxos_closed_mark_of(int cluster)
 {
 	return &marks[cluster];
 }
@@ -237,7 +237,7 @@ paxos_show_closed(void)
 
 /* A transaction that changes the mark meanwhile writes the copy in any case. */
 void
-paxos_mark_load(void)
+paxos_closed_load(void)
 {
 	uint64 unknown = PAXOS_MARK_UNKNOWN;
 
@@ -249,7 +249,7 @@ paxos_mark_load(void)
 
 /* The extension can also go with its schema or its owner.  The copies are by name, so a database's fate changes them, too. */
 void
-paxos_mark_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+paxos_closed_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
 {
 	if (class_id == DatabaseRelationId ||
 		(class_id == DbRoleSettingRelationId && access == OAT_POST_ALTER &&
@@ -311,7 +311,7 @@ open_copy(pg_atomic_uint64 *mark)
 }
 
 void
-paxos_mark_at_end(bool committed)
+paxos_closed_at_end(bool committed)
 {
 	for (int i = 0; may_have_changed && i < PaxosAllClusters(); i++)
 	{
@@ -325,7 +325,7 @@ paxos_mark_at_end(bool committed)
 }
 
 void
-paxos_mark_before_commit(bool prepares)
+paxos_closed_before_commit(bool prepares)
 {
 	if (may_have_changed && prepares)
 		before_prepare();

@@ -20,7 +20,7 @@ extern const char *paxos_show_closed(void);
 #define PAXOS_MARK_CLOSED 1
 #define PAXOS_MARK_NEVER_CLOSED 2
 
-extern pg_atomic_uint64 *paxos_mark_of(int cluster);
+extern pg_atomic_uint64 *paxos_closed_mark_of(int cluster);
 
 /* Is the database of this process's cluster closed?  Takes no lock. */
 extern bool paxos_is_closed(void);
@@ -38,14 +38,14 @@ extern void paxos_set_closed(bool closed);
 extern void paxos_close_if_replicated(void);
 
 /* Makes the copy for this process's cluster known.  Needs a transaction in that database. */
-extern void paxos_mark_load(void);
+extern void paxos_closed_load(void);
 
-extern void paxos_mark_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id,
-							  void *arg);
-extern void paxos_mark_before_commit(bool prepares);
-extern void paxos_mark_at_end(bool committed);
+extern void paxos_closed_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id,
+								void *arg);
+extern void paxos_closed_before_commit(bool prepares);
+extern void paxos_closed_at_end(bool committed);
 
-extern Size paxos_mark_shmem_size(void);
-extern void paxos_mark_shmem_init(void);
+extern Size paxos_closed_shmem_size(void);
+extern void paxos_closed_shmem_init(void);
 
 #endif /* PAXOS_REPLICATED_CLOSED_H */

@@ -80,7 +80,7 @@ any(const PaxosCommand *command, IsHeld is_held, const void *arg)
 		case PAXOS_COMMAND_LIST:
 			return any_of_list(&command->u.list, is_held, arg);
 		case PAXOS_COMMAND_TXN:
-			return any_of_list(&command->u.txn.guards, is_held, arg) ||
+			return any_of_list(&command->u.txn.comparisons, is_held, arg) ||
 				   any_of_list(&command->u.txn.then_ops, is_held, arg) ||
 				   any_of_list(&command->u.txn.else_ops, is_held, arg);
 		case PAXOS_COMMAND_DDL:

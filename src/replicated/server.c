@@ -10,7 +10,7 @@
  *		RENAME			changes the name of one that is ready, unless the name is taken
  *		ABANDON			spends the number, unless the database is ready
  *		DROP			spends the number of one that is ready
- *		FENCE, ORDER, RELEASE	raise an epoch (roles/order.c)
+ *		PAUSE, ORDER, RELEASE	raise an epoch (roles/order.c)
  *
  * A number is random and never comes back.  So a node that has been away for any time can tell a database that has been dropped
  * from its successor of the same name, and from one that this log has never heard of.
@@ -60,7 +60,7 @@ typedef struct Shared
 {
 	bool known;
 	PaxosListing listing;
-	int64 fences[PAXOS_MAX_ALL_CLUSTERS];
+	int64 pauses[PAXOS_MAX_ALL_CLUSTERS];
 } Shared;
 
 const char *const paxos_listed_states[] = {"creating", "converting", "ready"};
@@ -381,7 +381,7 @@ paxos_server_apply(const PaxosServerOp *op, px_node origin)
 		case PAXOS_SERVER_ABANDON:
 		case PAXOS_SERVER_DROP:
 			return spend(op->number, op->step == PAXOS_SERVER_DROP);
-		case PAXOS_SERVER_FENCE:
+		case PAXOS_SERVER_PAUSE:
 		case PAXOS_SERVER_ORDER:
 		case PAXOS_SERVER_RELEASE:
 			break;
@@ -462,14 +462,14 @@ paxos_place_is_misnamed(int cluster)
 }
 
 int64
-paxos_fence_of(int cluster)
+paxos_ddl_pause_of(int cluster)
 {
-	int64 fence;
+	int64 pause_at;
 
 	LWLockAcquire(lock, LW_SHARED);
-	fence = shared->fences[cluster];
+	pause_at = shared->pauses[cluster];
 	LWLockRelease(lock);
-	return fence;
+	return pause_at;
 }
 
 void
@@ -479,7 +479,7 @@ paxos_listing_changed(void)
 }
 
 void
-paxos_listing_before_commit(void)
+paxos_replicated_server_before_commit(void)
 {
 	if (changed)
 		paxos_listing_read(&to_publish);
@@ -490,7 +490,7 @@ publish(bool unless_known)
 {
 	LWLockAcquire(lock, LW_EXCLUSIVE);
 	if (paxos_cluster != PAXOS_ROOT)
-		shared->fences[paxos_cluster] = to_publish.epochs.announced;
+		shared->pauses[paxos_cluster] = to_publish.epochs.announced;
 	else if (!unless_known || !shared->known)
 		shared->listing = to_publish;
 	shared->known |= paxos_cluster == PAXOS_ROOT;
@@ -498,12 +498,12 @@ publish(bool unless_known)
 }
 
 void
-paxos_listing_at_outcome(bool committed)
+paxos_replicated_server_at_outcome(bool committed)
 {
 	if (changed && committed)
 	{
 		publish(false);
-		paxos_wake_steward();
+		paxos_wake_launcher();
 	}
 	changed = false;
 }

@@ -41,7 +41,7 @@ typedef struct PaxosDatabaseOptions
 /* The row of paxos.role_order (roles/order.c). */
 typedef struct PaxosEpochs
 {
-	int64 announced; /* in the root by ORDER, in a further database by FENCE */
+	int64 announced; /* in the root by ORDER, in a further database by PAUSE */
 	int64 released;  /* in the root */
 } PaxosEpochs;
 
@@ -84,18 +84,18 @@ extern const PaxosListed *paxos_listed(const PaxosListing *listing, int64 number
 extern bool paxos_listing_copy(PaxosListing *listing);
 extern bool paxos_server_is_whole(void);
 
-/* By that copy, has the further database a name that the steward has not given it yet? */
+/* By that copy, has the further database a name that the launcher has not given it yet? */
 extern bool paxos_place_is_misnamed(int cluster);
 
-/* The last FENCE that is committed in that further database, as far as it has been noted since the start. */
-extern int64 paxos_fence_of(int cluster);
+/* The last PAUSE that is committed in that further database, as far as it has been noted since the start. */
+extern int64 paxos_ddl_pause_of(int cluster);
 
 /* The current transaction has changed those tables, or is the first to look: the copy follows when it commits. */
 extern void paxos_listing_changed(void);
-extern void paxos_listing_before_commit(void);
-extern void paxos_listing_at_outcome(bool committed);
+extern void paxos_replicated_server_before_commit(void);
+extern void paxos_replicated_server_at_outcome(bool committed);
 
-/* For the steward, which starts even where no learner does.  In a transaction. */
+/* For the launcher, which starts even where no learner does.  In a transaction. */
 extern void paxos_listing_publish_first(void);
 
 /* Applies the command.  Returns whether it has changed anything. */

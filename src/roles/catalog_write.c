@@ -44,7 +44,7 @@
 #include "replicated/closed.h"
 #include "roles/catalog_write.h"
 #include "roles/change.h"
-#include "roles/fence.h"
+#include "roles/ddl_pause.h"
 #include "session/yield.h"
 
 /* ---- rows ---- */

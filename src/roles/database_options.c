@@ -3,7 +3,7 @@
  *	  ALLOW_CONNECTIONS, CONNECTION LIMIT and IS_TEMPLATE on a replicated server.
  *
  * They are changes in the root's log, like those of roles.  So they are part of their transaction, and logins wait for them.
- * The root's learner stores them (replicated/server.c), and writes them to pg_database.  The steward does the latter if the
+ * The root's learner stores them (replicated/server.c), and writes them to pg_database.  The launcher does the latter if the
  * database was missing or being loaded at that time, or if a snapshot has brought them.
  *
  * Invariant: whoever writes them holds SHARE UPDATE EXCLUSIVE on the root database.

@@ -18,7 +18,7 @@ extern List *paxos_database_options_describe(Oid database);
 /* Needs the lock of the root database. */
 extern void paxos_database_options_apply(const PaxosRoleChange *change);
 
-/* For the steward: gives the database the options of that number, unless somebody is changing it. */
+/* For the launcher: gives the database the options of that number, unless somebody is changing it. */
 extern void paxos_database_options_follow(int64 number, Oid database);
 
 #endif /* PAXOS_ROLES_DATABASE_OPTIONS_H */

@@ -2,7 +2,7 @@
  * delegate.c
  *	  A worker that is connected to a cluster's database acts for a session of another database.
  *
- * The worker (base/errand.c) takes the roles and the settings that give each statement its meaning, and executes the statements
+ * The worker (base/database_worker.c) takes the roles and the settings that give each statement its meaning, and executes the statements
  * as a session of the replicated database would.  No login is involved.
  *
  * The text of a statement can contain a password, and only the session knows what it may log.  So the worker shows the text to
@@ -33,7 +33,7 @@
 
 #include "base/clusters.h"
 #include "base/compat.h"
-#include "base/errand.h"
+#include "base/database_worker.h"
 #include "base/error.h"
 #include "base/settings.h"
 #include "base/sleep.h"
@@ -322,8 +322,8 @@ make_request(const Request *header, const List *statements)
 	foreach (lc, statements)
 		appendBinaryStringInfo(&request, ((StringInfo) lfirst(lc))->data,
 							   ((StringInfo) lfirst(lc))->len);
-	return paxos_errand_request(header->cluster, InvalidOid, true, serve, request.data,
-								request.len);
+	return paxos_database_worker_request(header->cluster, InvalidOid, true, serve, request.data,
+										 request.len);
 }
 
 static BackgroundWorkerHandle *
@@ -332,7 +332,7 @@ start_worker(dsm_segment *segment, int cluster, int wait_ms)
 	TimestampTz began = GetCurrentTimestamp();
 	BackgroundWorkerHandle *handle;
 
-	while ((handle = paxos_errand_start(segment, PAXOS_DELEGATE_TYPE)) == NULL)
+	while ((handle = paxos_database_worker_start(segment, PAXOS_DELEGATE_TYPE)) == NULL)
 	{
 		if (wait_ms == PAXOS_DELEGATE_NO_WAIT)
 			return NULL;
@@ -359,7 +359,8 @@ await_answer(shm_mq_handle *queue, BackgroundWorkerHandle *worker, bool notices)
 	char *answer;
 	pid_t pid;
 
-	while ((received = paxos_errand_receive(queue, notices, &answer)) == SHM_MQ_WOULD_BLOCK)
+	while ((received = paxos_database_worker_receive(queue, notices, &answer)) ==
+		   SHM_MQ_WOULD_BLOCK)
 	{
 		/* It has its signal handlers by the time that it has attached to the queue. */
 		if (QueryCancelPending && QueryCancelHoldoffCount > 0 &&

@@ -33,8 +33,8 @@
 #include "core/px_base.h"
 #include "roles/bootstrap.h"
 #include "roles/catalog_read.h"
+#include "roles/ddl_pause.h"
 #include "roles/deparse.h"
-#include "roles/fence.h"
 #include "roles/replicated.h"
 
 /* Invitations of paxosctl are its members. */

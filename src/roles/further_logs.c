@@ -4,7 +4,7 @@
  *
  * Such a change is in the root's log, but a statement of a further database waits only for its own.  Usually all members have
  * confirmed the change before it returns (ddl/origin/propagate.c).  Otherwise each further log gets an entry that says who has
- * missed it, and has the root's stamp.  No learner applies that before its root has the change (roles/fence.c).  So the change
+ * missed it, and has the root's stamp.  No learner applies that before its root has the change (roles/ddl_pause.c).  So the change
  * is DDL of that database for the member's statements, and those on other nodes pay nothing.
  *
  * A database that is not ready needs no entry: a node lets no client in before it has applied the later step READY.
@@ -16,7 +16,7 @@
 #include "utils/resowner.h"
 
 #include "acceptor/configuration.h"
-#include "base/errand.h"
+#include "base/database_worker.h"
 #include "base/error.h"
 #include "base/places.h"
 #include "base/require.h"
@@ -27,7 +27,7 @@
 #include "roles/further_logs.h"
 #include "ddl/origin/propagate.h"
 #include "replicated/server.h"
-#include "roles/fence.h"
+#include "roles/ddl_pause.h"
 
 #define RETRY_MS 50
 
@@ -65,7 +65,7 @@ has_confirmed(const Change *change, const PaxosMember *member)
 	return member->node == paxos_shared->node_id;
 }
 
-/* An errand.  The announcement makes a member's sessions wait before they parse anything. */
+/* Runs in a database worker.  The announcement makes a member's sessions wait before they parse anything. */
 static char *
 record_here(const void *argument)
 {
@@ -105,7 +105,7 @@ give_up_if_dropped(int cluster)
 }
 
 static void
-send_errand(void *change)
+call_worker(void *change)
 {
 	int cluster = paxos_place_numbered(at_database);
 	PaxosDatabasePlace place;
@@ -113,10 +113,10 @@ send_errand(void *change)
 	if (!paxos_place_get(cluster, &place))
 		ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
 						errmsg("a database is missing on this node")));
-	(void) paxos_errand(cluster, place.database, record_here, change, sizeof(Change));
+	(void) paxos_database_worker_call(cluster, place.database, record_here, change, sizeof(Change));
 }
 
-/* The database can be starting, or be held off for a copy.  An errand leaves nothing behind, and a second entry does no harm. */
+/* The database can be starting, or be held off for a copy.  A database worker leaves nothing behind, and a second entry does no harm. */
 static ErrorData *
 record_in(int64 number, Change *change)
 {
@@ -125,7 +125,7 @@ record_in(int64 number, Change *change)
 	at_database = number;
 	for (;;)
 	{
-		ErrorData *error = paxos_intercept_error(send_errand, change);
+		ErrorData *error = paxos_intercept_error(call_worker, change);
 
 		if (error == NULL || is_dropped())
 			return NULL;
@@ -140,7 +140,7 @@ record_in(int64 number, Change *change)
 void
 paxos_further_logs_record(const List *unconfirmed)
 {
-	void (*watch)(int cluster) = paxos_errand_watch;
+	void (*watch)(int cluster) = paxos_database_worker_watch;
 	ResourceOwner owner = CurrentResourceOwner;
 	px_slot slot = Max(paxos_applied_here(), pg_atomic_read_u64(&paxos_shared->defined_at));
 	Change change = {paxos_stamp(PAXOS_ROOT, slot)};
@@ -157,7 +157,7 @@ paxos_further_logs_record(const List *unconfirmed)
 
 	/* The client can have begun another transaction, and that can have failed. */
 	CurrentResourceOwner = NULL;
-	paxos_errand_watch = give_up_if_dropped;
+	paxos_database_worker_watch = give_up_if_dropped;
 	PG_TRY();
 	{
 		for (int i = 0; i < listing.n; i++)
@@ -174,7 +174,7 @@ paxos_further_logs_record(const List *unconfirmed)
 	PG_FINALLY();
 	{
 		CurrentResourceOwner = owner;
-		paxos_errand_watch = watch;
+		paxos_database_worker_watch = watch;
 	}
 	PG_END_TRY();
 }

@@ -159,7 +159,7 @@ paxos_login_confirm(void)
 
 /* Streaming passes no hook at which the checks could be repeated, so such a login waits. */
 void
-paxos_login_before_commit(void)
+paxos_roles_login_before_commit(void)
 {
 	if (likely(!am_db_walsender) || logged_in)
 		return;

@@ -15,7 +15,7 @@ extern void paxos_login_check_password(const Port *port);
 
 /* These raise FATAL if the login should have failed.  The first is called outside of a transaction. */
 extern void paxos_login_before_ready(void);
-extern void paxos_login_before_commit(void);
+extern void paxos_roles_login_before_commit(void);
 extern void paxos_login_confirm(void);
 
 #endif /* PAXOS_ROLES_LOGIN_H */

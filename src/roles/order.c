@@ -8,10 +8,10 @@
  *
  * Definitions first.  A transaction that drops or renames a role, or may take a right from it, commits in four steps:
  *
- *		FENCE(e)	in each further log.  DDL that was tried before it and is decided after it is tried again; new DDL waits.
- *		ORDER(e)	in the root's log, with the slots of those fences.  The learner waits here until they are applied.
+ *		PAUSE(e)	in each further log.  DDL that was tried before it and is decided after it is tried again; new DDL waits.
+ *		ORDER(e)	in the root's log, with the slots of those DDL pauses.  The learner waits here until they are applied.
  *		its set
- *		RELEASE(e)	in the root's log, after a commit or an abort.  If the session is gone, a steward sends it.
+ *		RELEASE(e)	in the root's log, after a commit or an abort.  If the session is gone, a launcher sends it.
  *
  * e is one above the last epoch that was released, so concurrent transactions share it.  The first RELEASE conflicts with the sets
  * of all that are still under way, and they begin again.  The waits form no cycle, since each is for a command that had been
@@ -19,10 +19,10 @@
  *
  * The root's learner also waits for a snapshot that is being loaded, or each DROP ROLE would make that begin again.  But a further
  * database that is stuck, or has no data, must not stop the root.  The root's learner then goes on, and has *overtaken* it:
- * that database loads a snapshot instead of applying definitions from before the fence.  A role on which it still has dependent
+ * that database loads a snapshot instead of applying definitions from before the DDL pause.  A role on which it still has dependent
  * objects is disabled, and dropped when they are gone.
  *
- * This file has what the transaction does.  Those who wait for it are in roles/fence.c.
+ * This file has what the transaction does.  Those who wait for it are in roles/ddl_pause.c.
  *
  * State: the epoch that this session has to release.
  */
@@ -36,7 +36,7 @@
 #include "storage/lmgr.h"
 #include "utils/inval.h"
 
-#include "base/errand.h"
+#include "base/database_worker.h"
 #include "base/error.h"
 #include "base/own_scan.h"
 #include "base/places.h"
@@ -47,8 +47,8 @@
 #include "replicated/server.h"
 #include "roles/catalog_write.h"
 #include "roles/change.h"
+#include "roles/ddl_pause.h"
 #include "roles/decision.h"
-#include "roles/fence.h"
 #include "roles/order.h"
 #include "roles/replicated.h"
 #include "session/wait.h"
@@ -56,11 +56,11 @@
 #include "writeset/capture.h"
 
 static int64 epoch = 0;       /* of this transaction's ORDER, or of its attempt at one */
-static uint64 fenced_set = 0; /* a digest of the databases that it covers */
+static uint64 paused_set = 0; /* a digest of the databases that it covers */
 
 /* ---- a change of roles, in the root ---- */
 
-/* CREATE DATABASE can take any time.  If its session fails, a steward abandons the database. */
+/* CREATE DATABASE can take any time.  If its session fails, a launcher abandons the database. */
 static bool
 is_on_its_way(const PaxosListed *row)
 {
@@ -123,7 +123,7 @@ catch_up(const void *argument)
 void
 paxos_catch_up_in(int cluster)
 {
-	(void) paxos_errand_in(cluster, catch_up, NULL, 0);
+	(void) paxos_database_worker_call_in(cluster, catch_up, NULL, 0);
 	AcceptInvalidationMessages();
 }
 
@@ -156,7 +156,7 @@ catch_up_all(const void *argument)
 void
 paxos_roles_catch_up_root(bool and_further)
 {
-	(void) paxos_errand_in(PAXOS_ROOT, catch_up_all, &and_further, sizeof(bool));
+	(void) paxos_database_worker_call_in(PAXOS_ROOT, catch_up_all, &and_further, sizeof(bool));
 	AcceptInvalidationMessages();
 }
 
@@ -175,10 +175,10 @@ submit(PaxosServerOp op)
 }
 
 static char *
-fence(const void *argument)
+submit_pause(const void *argument)
 {
 	px_slot slot =
-		submit((PaxosServerOp){.step = PAXOS_SERVER_FENCE, .number = *(const int64 *) argument});
+		submit((PaxosServerOp){.step = PAXOS_SERVER_PAUSE, .number = *(const int64 *) argument});
 
 	return psprintf(UINT64_FORMAT, paxos_stamp(paxos_cluster, slot));
 }
@@ -219,7 +219,7 @@ changes_roles(bool (*test)(const List *changes))
 {
 	const PaxosCapture *set = paxos_capture_current();
 
-	/* Its statements have taken nothing (roles/taking.c), and a fence would wait for its own prepared set. */
+	/* Its statements have taken nothing (roles/taking.c), and a DDL pause would wait for its own prepared set. */
 	if (paxos_proposed_verdict == PAXOS_VERDICT_COMMIT)
 		return false;
 	for (int i = 0; set != NULL && i < set->n_steps && paxos_cluster == PAXOS_ROOT; i++)
@@ -246,7 +246,7 @@ is_in_order(void)
 
 	paxos_listing_read(&listing);
 	return listing.n == 0 ||
-		   (epoch == listing.epochs.released + 1 && fenced_set == digest_of(&listing));
+		   (epoch == listing.epochs.released + 1 && paused_set == digest_of(&listing));
 }
 
 void
@@ -263,7 +263,7 @@ paxos_order_before_attempt(void)
 		settled_listing(&listing);
 		order.number = epoch = listing.epochs.released + 1;
 		order.awaited = awaited;
-		fenced_set = 0;
+		paused_set = 0;
 		for (int i = 0; i < listing.n; i++)
 		{
 			int cluster = paxos_place_numbered(listing.rows[i].number);
@@ -271,15 +271,16 @@ paxos_order_before_attempt(void)
 			if (cluster < 0)
 				continue; /* it has just been dropped */
 			awaited[2 * order.n_awaited] = (uint64) listing.rows[i].number;
-			awaited[2 * order.n_awaited++ + 1] =
-				strtou64(paxos_errand_in(cluster, fence, &epoch, sizeof(epoch)), NULL, 10);
+			awaited[2 * order.n_awaited++ + 1] = strtou64(
+				paxos_database_worker_call_in(cluster, submit_pause, &epoch, sizeof(epoch)), NULL,
+				10);
 		}
 		(void) submit(order);
-		fenced_set = digest_of(&listing);
+		paused_set = digest_of(&listing);
 	}
 }
 
-/* Its fences would stop the DDL of all databases until it is finished. */
+/* Its DDL pauses would stop the DDL of all databases until it is finished. */
 void
 paxos_order_before_prepare(void)
 {
@@ -309,7 +310,7 @@ paxos_order_after_locks(void)
 	pfree(bytes);
 }
 
-/* A FENCE, a RELEASE or a new database after the base conflicts with the set. */
+/* A PAUSE, a RELEASE or a new database after the base conflicts with the set. */
 void
 paxos_order_check(void)
 {

@@ -17,7 +17,7 @@ extern void paxos_order_check(void);
 extern void paxos_order_before_prepare(void);
 extern void paxos_order_after_locks(void);
 
-/* For the steward, after paxos_role_drop_later(). */
+/* For the launcher, after paxos_role_drop_later(). */
 extern void paxos_roles_drop_unneeded(void);
 
 /* From any database: this node applies what the log of that cluster has acknowledged. */

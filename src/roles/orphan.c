@@ -1,11 +1,11 @@
 /*
  * orphan.c
- *	  The steward ends the mixed transactions (roles/mixed.c) that their sessions have left behind.
+ *	  The launcher ends the mixed transactions (roles/mixed.c) that their sessions have left behind.
  *
  * It knows them by their hidden prepared sets, and by the root's rows of commits.  It proposes to abort, finishes the set as the
- * first verdict says, and completes a commit.  Any number of stewards and the session can do so at once.
+ * first verdict says, and completes a commit.  Any number of launchers and the session can do so at once.
  *
- * So the waits only decide who is disturbed.  The steward of the origin acts when the session has gone, the others when its node
+ * So the waits only decide who is disturbed.  The launcher of the origin acts when the session has gone, the others when its node
  * has.  All act on a transaction that takes long: it may be waiting for the lock of a role whose holder waits for its set.
  *
  * State: since when it knows each transaction.
@@ -14,7 +14,7 @@
 
 #include "utils/memutils.h"
 
-#include "base/errand.h"
+#include "base/database_worker.h"
 #include "base/error.h"
 #include "base/places.h"
 #include "base/settings.h"
@@ -23,8 +23,8 @@
 #include "prepared/list.h"
 #include "replicated/pins.h"
 #include "replicated/server.h"
+#include "roles/ddl_pause.h"
 #include "roles/delegate.h"
-#include "roles/fence.h"
 #include "roles/mixed.h"
 #include "roles/orphan.h"
 
@@ -34,7 +34,7 @@
 #define GONE_US (3 * SECOND)
 #define PATIENCE_US (50 * SECOND) /* before the alarm about prepared transactions */
 
-/* The steward has other work, for which the worker may be waiting. */
+/* The launcher has other work, for which the worker may be waiting. */
 #define WORKER_MS 10000
 #define PAUSE_US SECOND
 
@@ -149,7 +149,7 @@ resolve(void *arg)
 		if (!paxos_has_data_of(cluster))
 			ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
 							errmsg("its database is unavailable on this node")));
-		found = paxos_errand_in(cluster, finish, &f, sizeof(f)) != NULL;
+		found = paxos_database_worker_call_in(cluster, finish, &f, sizeof(f)) != NULL;
 	}
 	if (f.commits)
 		(void) paxos_delegate_verdict(PAXOS_DELEGATE_COMPLETE, of, NIL, NIL, WORKER_MS);

@@ -5,7 +5,7 @@
 #ifndef PAXOS_ROLES_ORPHAN_H
 #define PAXOS_ROLES_ORPHAN_H
 
-/* For the steward, in a transaction.  Returns true if it should look again soon. */
+/* For the launcher, in a transaction.  Returns true if it should look again soon. */
 extern bool paxos_orphans_look_after(void);
 
 #endif /* PAXOS_ROLES_ORPHAN_H */

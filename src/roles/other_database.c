@@ -138,7 +138,7 @@ may_be_member(int cluster)
 	PaxosMembership membership = membership_in(cluster);
 
 	return membership == PAXOS_NO_DATABASE || membership == PAXOS_JOINING ||
-		   membership == PAXOS_MEMBER || membership == PAXOS_FENCED;
+		   membership == PAXOS_MEMBER || membership == PAXOS_QUARANTINED;
 }
 
 /* Those that turn out not to be replicated are forgotten. */
@@ -497,9 +497,9 @@ start_timer(void)
 	return true;
 }
 
-/* Fences can wait for prepared transactions, and for CREATE DATABASE.  The write set then finds them in place. */
+/* DDL pauses can wait for prepared transactions, and for CREATE DATABASE.  The write set then finds them in place. */
 static pg_noinline void
-put_up_fences(void)
+pause_ddl(void)
 {
 	bool sets_timer = start_timer();
 
@@ -532,7 +532,7 @@ paxos_other_database_before_commit(bool prepares)
 	if (transaction.id != PaxosMyTransaction())
 		return;
 	if (transaction.in_root && !prepares)
-		put_up_fences();
+		pause_ddl();
 	delegate_statements(prepares);
 }
 
@@ -616,9 +616,9 @@ pass(void *arg)
 	paxos_utility_pass(arg);
 }
 
-/* The guard is next in the chain, and would send the statement through this database's log. */
+/* The dispatcher is next in the chain, and would send the statement through this database's log. */
 static void
-skip_guard(void *arg)
+skip_dispatcher(void *arg)
 {
 	PaxosUtility u = *(PaxosUtility *) arg;
 
@@ -671,7 +671,7 @@ role_statement(PaxosUtility *u, int home)
 		paxos_note_uncommitted_roles();
 		paxos_alone_ends_slowly();
 	}
-	error = paxos_catch_error(is_away ? skip_guard : pass, u);
+	error = paxos_catch_error(is_away ? skip_dispatcher : pass, u);
 	CommandCounterIncrement();
 	t->next_command = GetCurrentCommandId(false);
 	if (error != NULL)
@@ -822,7 +822,7 @@ lacks_roles(int cluster, const Node *stmt)
 	PaxosMembership membership = membership_in(cluster);
 	bool has_left = membership == PAXOS_NO_EXTENSION || membership == PAXOS_NO_CLUSTER;
 
-	return pg_atomic_read_u64(paxos_mark_of(cluster)) == PAXOS_MARK_CLOSED &&
+	return pg_atomic_read_u64(paxos_closed_mark_of(cluster)) == PAXOS_MARK_CLOSED &&
 		   ((has_left && !IsA(stmt, AlterDatabaseSetStmt)) || membership == PAXOS_JOINING ||
 			membership == PAXOS_REMOVED || (membership == PAXOS_MEMBER && !paxos_witness));
 }
@@ -894,7 +894,7 @@ home_of(Node *stmt)
 	return home;
 }
 
-/* The steward sends the result for each further database, when it gets the lock. */
+/* The launcher sends the result for each further database, when it gets the lock. */
 static void
 owned_statement_of_server(PaxosUtility *u)
 {
@@ -918,7 +918,7 @@ owned_statement_of_server(PaxosUtility *u)
 		paxos_note_one_node(); /* it is in no write set */
 		LockSharedObject(DatabaseRelationId, d[i].oid, 1, RowExclusiveLock);
 		paxos_shared_of(i)->privileges_changed = true;
-		paxos_wake_steward();
+		paxos_wake_launcher();
 	}
 }
 

@@ -5,7 +5,7 @@
  * What a role owns differs between nodes, so the statement cannot be sent.  It is tried first, which raises
  * PostgreSQL's errors and notices, also those of RESTRICT.  Each replicated object then gets a statement of its
  * own, as the same user and in the same transaction, which is replicated like any other.  At last the
- * statement itself runs, and finds only local objects.  The guard rejects it if it finds another.
+ * statement itself runs, and finds only local objects.  The dispatcher rejects it if it finds another.
  *
  * Not its business: the database's owner and privileges, and memberships (roles/origin.c).
  *

@@ -17,7 +17,7 @@
  * Any word of the text counts as a mention.  A column with the name of a role costs a retry at worst.
  *
  * A further database of a replicated server has no roles of its own, and cannot read the root's table.  There every role counts as
- * replicated unless it is reserved, and the digest is that of the last fence (roles/order.c).
+ * replicated unless it is reserved, and the digest is that of the last DDL pause (roles/order.c).
  *
  * No state.
  */
@@ -43,8 +43,8 @@
 #include "replicated/database.h"
 #include "replicated/own_table.h"
 #include "roles/catalog_read.h"
+#include "roles/ddl_pause.h"
 #include "roles/deparse.h"
-#include "roles/fence.h"
 #include "roles/replicated.h"
 #include "session/yield.h"
 #include "tables/table.h"
@@ -305,7 +305,7 @@ paxos_roles_check(const PaxosDdlOp *op)
 	roles = paxos_roles_mentioned(op);
 	if (op->roles != 0 &&
 		op->roles !=
-			paxos_roles_digest(op, PaxosIsFurther(paxos_cluster) ? paxos_roles_of_fence() : roles))
+			paxos_roles_digest(op, PaxosIsFurther(paxos_cluster) ? paxos_roles_of_pause() : roles))
 		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 						errmsg("a role that the statement uses was changed concurrently"),
 						errhint("The statement might succeed if retried."), paxos_err_decided()));

@@ -11,7 +11,7 @@
 #include "postgres.h"
 
 #include "base/clusters.h"
-#include "base/errand.h"
+#include "base/database_worker.h"
 #include "base/error.h"
 #include "base/shmem.h"
 #include "base/version.h"
@@ -43,7 +43,7 @@ paxos_root_is_updated(void)
 	if (!is_updated)
 		is_updated = (paxos_cluster == PAXOS_ROOT && paxos_in_cluster_database()
 						  ? ask(NULL)
-						  : paxos_errand_in(PAXOS_ROOT, ask, NULL, 0)) != NULL;
+						  : paxos_database_worker_call_in(PAXOS_ROOT, ask, NULL, 0)) != NULL;
 	return is_updated;
 }
 

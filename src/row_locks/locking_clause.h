@@ -1,6 +1,6 @@
 /*
  * locking_clause.h
- *	  Rows of consensus tables that a statement locks (row_locks/locking_clause.c), for the guard.
+ *	  Rows of consensus tables that a statement locks (row_locks/locking_clause.c), for the dispatcher.
  */
 #ifndef PAXOS_ROW_LOCKS_LOCKING_CLAUSE_H
 #define PAXOS_ROW_LOCKS_LOCKING_CLAUSE_H

@@ -1,6 +1,6 @@
 /*
  * queue.c
- *	  Of many sessions that want one row, one waits at the row, and the others for their turn.
+ *	  Of many sessions that want one row, one waits at the row, and the others wait in a queue.
  *
  * In PostgreSQL each of them waits for the transaction that has the row.  When that has ended, all wake up,
  * one after the other, find a newer version, and go to wait for the transaction that has that one.  So a commit
@@ -15,7 +15,7 @@
  * back when it has proposed its write set.
  *
  * If other nodes change the row as well, the first of them leaves it alone as long as it is not this node's
- * turn (session/hot_rows.c).
+ * reservation (session/hot_rows.c).
  *
  * It is a lock like any other to PostgreSQL: its waits end in order, with lock_timeout, with a
  * cancellation or with the deadlock that they are part of.  And nothing depends on it.  Who has a row may have no
@@ -140,7 +140,7 @@ key_of(Watched *w, TupleTableSlot *row)
 }
 
 void
-paxos_row_queue_forget(void)
+paxos_row_locks_queue_forget(void)
 {
 	n_held = 0;
 }

@@ -1,6 +1,6 @@
 /*
  * queue.h
- *	  Of many sessions that want one row, one waits at the row, and the others for their turn
+ *	  Of many sessions that want one row, one waits at the row, and the others wait in a queue
  *	  (row_locks/queue.c).
  */
 #ifndef PAXOS_ROW_LOCKS_QUEUE_H
@@ -17,6 +17,6 @@ extern void paxos_row_queue_watch_scan(PlanState *scan);
 /* This transaction has done its work, and waits for the log: who is next may go to its rows, and wait there. */
 extern void paxos_row_queue_call_next(void);
 
-extern void paxos_row_queue_forget(void);
+extern void paxos_row_locks_queue_forget(void);
 
 #endif /* PAXOS_ROW_LOCKS_QUEUE_H */

@@ -159,7 +159,7 @@ paxos_row_locks_give_back_ahead(void)
 }
 
 void
-paxos_row_locks_at_end(void)
+paxos_row_locks_transaction_at_end(void)
 {
 	/* After an error its write set or keyed operation may have been applied nevertheless. */
 	if (n_held > 0 || pending_id != 0 || keeps_ahead || n_unawaited > 0)
@@ -177,7 +177,7 @@ paxos_row_locks_at_end(void)
 }
 
 void
-paxos_row_locks_at_rollback(SubTransactionId ended)
+paxos_row_locks_transaction_at_rollback(SubTransactionId ended)
 {
 	int mark = n_held;
 

@@ -71,7 +71,7 @@ extern void paxos_row_locks_release_applied(int mark);
  */
 extern void paxos_row_locks_confirm(void);
 
-extern void paxos_row_locks_at_end(void);
-extern void paxos_row_locks_at_rollback(SubTransactionId ended);
+extern void paxos_row_locks_transaction_at_end(void);
+extern void paxos_row_locks_transaction_at_rollback(SubTransactionId ended);
 
 #endif /* PAXOS_ROW_LOCKS_TRANSACTION_H */

@@ -206,7 +206,7 @@ note_function(Oid function)
 }
 
 void
-paxos_refuse_unreplaced_calls(void)
+paxos_sequence_calls_refuse_unreplaced(void)
 {
 	ListCell *lc;
 
@@ -232,7 +232,7 @@ paxos_refuse_unreplaced_calls(void)
 void
 paxos_sequence_before_assembly(bool *may_leave)
 {
-	paxos_refuse_unreplaced_calls();
+	paxos_sequence_calls_refuse_unreplaced();
 	unreplaced_in = InvalidLocalTransactionId; /* a decided write set must not fail */
 	paxos_sequence_publish_positions();
 }
@@ -311,7 +311,7 @@ paxos_sequence_calls_utility(PaxosUtility *u)
 	if (IsA(stmt, CopyStmt) &&
 		paxos_copy_with_sequences((CopyStmt *) stmt, u->query_string, u->query_env, u->qc))
 	{
-		paxos_refuse_unreplaced_calls();
+		paxos_sequence_calls_refuse_unreplaced();
 		return;
 	}
 	if (has_partition_bound(stmt))
@@ -340,7 +340,7 @@ paxos_sequence_calls_utility(PaxosUtility *u)
 	PG_END_TRY();
 	note_restarts(tables);
 	if (may_draw)
-		paxos_refuse_unreplaced_calls();
+		paxos_sequence_calls_refuse_unreplaced();
 }
 
 void

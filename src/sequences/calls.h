@@ -30,6 +30,6 @@ extern PaxosAccessHandler paxos_sequence_calls_access;
 extern PaxosExecutorHandler paxos_sequence_calls_start;
 extern PaxosUtilityHandler paxos_sequence_calls_utility;
 
-extern void paxos_refuse_unreplaced_calls(void);
+extern void paxos_sequence_calls_refuse_unreplaced(void);
 
 #endif /* PAXOS_SEQUENCES_CALLS_H */

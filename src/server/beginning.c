@@ -15,7 +15,7 @@
  * A later configuration would not do.  The node would call its slot chosen without having the entries below it, and a candidate
  * could wait for these for ever.
  *
- * State: the root's table paxos.further_database, which is local.  After a crash the steward repeats the steps up to the last.
+ * State: the root's table paxos.further_database, which is local.  After a crash the launcher repeats the steps up to the last.
  */
 #include "postgres.h"
 
@@ -33,7 +33,7 @@
 #include "admin/form.h"
 #include "admin/form_node.h"
 #include "admin/leave.h"
-#include "base/errand.h"
+#include "base/database_worker.h"
 #include "base/error.h"
 #include "base/node_connections.h"
 #include "base/own_scan.h"
@@ -46,7 +46,7 @@
 #include "server/beginning.h"
 #include "server/following.h"
 #include "server/founding.h"
-#include "server/standing.h"
+#include "server/status.h"
 #include "session/wait.h"
 #include "tables/table.h"
 
@@ -80,7 +80,7 @@ typedef struct First
 static bool
 is_clone(px_node node, px_node former)
 {
-	px_config root = paxos_standing_in(PAXOS_ROOT).config;
+	px_config root = paxos_database_status(PAXOS_ROOT).config;
 
 	return px_config_find(&root, node) >= 0 && px_config_find(&root, former) >= 0;
 }
@@ -88,7 +88,7 @@ is_clone(px_node node, px_node former)
 static bool
 admits(int node, int former)
 {
-	PaxosStanding s = paxos_standing_in(paxos_cluster);
+	PaxosDatabaseStatus s = paxos_database_status(paxos_cluster);
 
 	return s.membership == PAXOS_MEMBER && s.applied > 0 && node == (px_node) node &&
 		   px_config_find(&s.config, (px_node) node) >= 0 &&
@@ -226,7 +226,7 @@ record(const void *argument)
 	if (former != 0)
 	{
 		paxos_leave_here(false);
-		paxos_errand_commit();
+		paxos_database_worker_commit();
 	}
 
 	row = (PaxosNodeRow){.cluster_id = first.cluster, .node_id = root->self};
@@ -247,7 +247,7 @@ record(const void *argument)
 void
 paxos_beginning_record(int cluster, const PaxosRootView *root)
 {
-	(void) paxos_errand_in(cluster, record, root, sizeof(*root));
+	(void) paxos_database_worker_call_in(cluster, record, root, sizeof(*root));
 }
 
 static char *
@@ -273,7 +273,7 @@ finish(const void *argument)
 void
 paxos_beginning_finish(int cluster, const PaxosRootView *root)
 {
-	(void) paxos_errand_in(cluster, finish, root, sizeof(*root));
+	(void) paxos_database_worker_call_in(cluster, finish, root, sizeof(*root));
 }
 
 void

@@ -8,7 +8,7 @@
 #include "replicated/server.h"
 #include "server/further.h"
 
-/* The three steps, for the steward.  The second is durable when its transaction commits. */
+/* The three steps, for the launcher.  The second is durable when its transaction commits. */
 extern void paxos_beginning_record(int cluster, const PaxosRootView *root);
 extern void paxos_beginning_note(int64 number, px_node self);
 extern void paxos_beginning_finish(int cluster, const PaxosRootView *root);

@@ -15,7 +15,7 @@
 #include "base/settings.h"
 #include "base/version.h"
 #include "server/following.h"
-#include "server/standing.h"
+#include "server/status.h"
 
 PaxosMemberList *
 paxos_members_of_root(const PaxosRootView *root)

@@ -6,7 +6,7 @@
  * then brings all members of the root at once, whether they are up or not.  They begin by themselves (server/beginning.c).
  *
  * Clients are let in when the tables would survive whatever the root survives: a majority of the voters has loaded them, and
- * every majority has a data node that has.  A crash before that abandons the database (server/steward.c).
+ * every majority has a data node that has.  A crash before that abandons the database (server/launcher.c).
  *
  * No state.
  */
@@ -21,7 +21,7 @@
 #include "acceptor/node_row.h"
 #include "admin/form.h"
 #include "admin/form_node.h"
-#include "base/errand.h"
+#include "base/database_worker.h"
 #include "base/error.h"
 #include "base/node_connections.h"
 #include "base/places.h"
@@ -34,7 +34,7 @@
 #include "roles/replicated.h"
 #include "server/following.h"
 #include "server/founding.h"
-#include "server/standing.h"
+#include "server/status.h"
 
 #define LOOK_MS 2
 #define LONGEST_LOOK_MS 100
@@ -87,7 +87,7 @@ paxos_founding_await_workers(void)
 {
 	px_usec began = paxos_now_us();
 
-	while (paxos_standing_in(paxos_cluster).membership < PAXOS_NO_CLUSTER)
+	while (paxos_database_status(paxos_cluster).membership < PAXOS_NO_CLUSTER)
 		await_start(began);
 }
 
@@ -127,7 +127,7 @@ paxos_founding_alone(const PaxosMember *self)
 	PopActiveSnapshot();
 	paxos_commit_locally();
 	paxos_node_reload_at_commit();
-	paxos_errand_commit();
+	paxos_database_worker_commit();
 	await_election(self);
 }
 
@@ -140,7 +140,7 @@ store_configuration(const PaxosMemberList *members)
 
 	for (;;)
 	{
-		px_config config = paxos_standing_in(paxos_cluster).config;
+		px_config config = paxos_database_status(paxos_cluster).config;
 		px_slot slot;
 
 		if (config.slot != 0)

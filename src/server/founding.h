@@ -1,6 +1,6 @@
 /*
  * founding.h
- *	  The founder's steps in a further database (server/founding.c).  All but the first two run in an errand there.
+ *	  The founder's steps in a further database (server/founding.c).  All but the first two run in a database worker there.
  */
 #ifndef PAXOS_SERVER_FOUNDING_H
 #define PAXOS_SERVER_FOUNDING_H

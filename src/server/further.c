@@ -1,6 +1,6 @@
 /*
  * further.c
- *	  What is done inside of a further database, for the steward or for a session of another database.
+ *	  What is done inside of a further database, for the launcher or for a session of another database.
  *
  * Its cluster begins with the server that has created it (server/founding.c), and has the root's members under the root's ids
  * (server/beginning.c, server/following.c).
@@ -30,7 +30,7 @@
 #include "admin/form.h"
 #include "admin/form_node.h"
 #include "admin/leave.h"
-#include "base/errand.h"
+#include "base/database_worker.h"
 #include "base/error.h"
 #include "base/own_objects.h"
 #include "base/own_scan.h"
@@ -52,7 +52,7 @@
 #include "server/following.h"
 #include "server/founding.h"
 #include "server/further.h"
-#include "server/standing.h"
+#include "server/status.h"
 #include "tables/table.h"
 
 PG_FUNCTION_INFO_V1(paxos_sql_admit);
@@ -108,7 +108,7 @@ extension_schema(void)
 void
 paxos_root_view(PaxosRootView *root)
 {
-	PaxosStanding standing = paxos_standing_in(PAXOS_ROOT);
+	PaxosDatabaseStatus status = paxos_database_status(PAXOS_ROOT);
 	ListCell *lc;
 
 	memset(root, 0, sizeof(*root));
@@ -117,9 +117,9 @@ paxos_root_view(PaxosRootView *root)
 		paxos_server_query("SELECT 1 WHERE pg_catalog.has_schema_privilege('public', $1, 'USAGE')",
 						   1, (const char *[]){NameStr(root->schema)}) != NULL;
 	root->version = paxos_version_in_use();
-	root->self = standing.self;
-	root->first = standing.leader;
-	root->members.slot = standing.config.slot;
+	root->self = status.self;
+	root->first = status.leader;
+	root->members.slot = status.config.slot;
 	foreach (lc, paxos_node_members())
 		root->members.m[root->members.n++] = *(PaxosMember *) lfirst(lc);
 }
@@ -154,12 +154,14 @@ place_of(int cluster)
 }
 
 static char *
-send(int cluster, PaxosErrand errand, const PaxosRootView *root, bool anew, px_slot base)
+send(int cluster, PaxosDatabaseFunction function, const PaxosRootView *root, bool anew,
+	 px_slot base)
 {
 	Task *task = palloc(sizeof(Task));
 
 	*task = (Task){*root, anew, base};
-	return paxos_errand(cluster, place_of(cluster).database, errand, task, sizeof(Task));
+	return paxos_database_worker_call(cluster, place_of(cluster).database, function, task,
+									  sizeof(Task));
 }
 
 /* ---- before it has a cluster ---- */
@@ -210,7 +212,7 @@ inspect(const void *argument)
 int64
 paxos_further_inspect(Oid database)
 {
-	return strtoi64(paxos_errand(-1, database, inspect, NULL, 0), NULL, 10);
+	return strtoi64(paxos_database_worker_call(-1, database, inspect, NULL, 0), NULL, 10);
 }
 
 /* A schema that exists keeps its privileges.  The other servers get those of the founder's. */
@@ -304,7 +306,7 @@ found(const void *argument)
 		if (OidIsValid(paxos_internal_relid("kv_expiry")))
 			(void) query("GRANT SELECT, INSERT ON paxos.kv_expiry TO pg_database_owner");
 	}
-	paxos_errand_commit();
+	paxos_database_worker_commit();
 
 	/* As in a superuser's session, which is what the conversion is made for. */
 	paxos_refuses_user_code = false;
@@ -312,7 +314,7 @@ found(const void *argument)
 		paxos_sequences_make_ordered(); /* interleaved ones depend on the template's node ids */
 	else
 		(void) query(psprintf("SELECT %s.paxos_replicate_database()", schema));
-	paxos_errand_commit();
+	paxos_database_worker_commit();
 
 	if (paxos_has_root_ids(number))
 		paxos_founding_share(root, number);
@@ -435,7 +437,7 @@ join(const void *argument)
 	{
 		find_sponsor(&task->root, true);
 		paxos_leave_here(false);
-		paxos_errand_commit();
+		paxos_database_worker_commit();
 	}
 	paxos_founding_await_workers();
 	find_sponsor(&task->root, false);
@@ -539,7 +541,7 @@ give_back(const void *argument)
 	paxos_leave_here(place_of(paxos_cluster).founder);
 	paxos_set_closed(false);
 	paxos_own_table_clear("further_database");
-	paxos_errand_commit();
+	paxos_database_worker_commit();
 	(void) paxos_catch_error(drop_extension, NULL);
 	return NULL;
 }
@@ -547,7 +549,7 @@ give_back(const void *argument)
 void
 paxos_further_give_back(int cluster)
 {
-	(void) paxos_errand_in(cluster, give_back, NULL, 0);
+	(void) paxos_database_worker_call_in(cluster, give_back, NULL, 0);
 }
 
 static char *
@@ -569,5 +571,5 @@ send_privileges(const void *argument)
 void
 paxos_further_send_privileges(int cluster)
 {
-	(void) paxos_errand_in(cluster, send_privileges, NULL, 0);
+	(void) paxos_database_worker_call_in(cluster, send_privileges, NULL, 0);
 }

@@ -1,6 +1,6 @@
 /*
  * further.h
- *	  What is done inside of a further database (server/further.c).  Each function sends an errand there, and waits.
+ *	  What is done inside of a further database (server/further.c).  Each function starts a database worker there, and waits.
  */
 #ifndef PAXOS_SERVER_FURTHER_H
 #define PAXOS_SERVER_FURTHER_H

@@ -45,7 +45,7 @@
 
 /* The script of an extension can be run only for one that exists, or has been accepted. */
 static bool
-is_guarded(void)
+is_restricted(void)
 {
 	return paxos_server_is_whole() && MyBackendType == B_BACKEND && !creating_extension &&
 		   !IsBinaryUpgrade && !PaxosIsFurther(paxos_cluster) &&
@@ -122,7 +122,7 @@ paxos_local_database_access(ObjectAccessType access, Oid class_id, Oid object_id
 							void *arg)
 {
 	if (access == OAT_POST_CREATE && sub_id == 0 &&
-		!((ObjectAccessPostCreate *) arg)->is_internal && is_guarded() &&
+		!((ObjectAccessPostCreate *) arg)->is_internal && is_restricted() &&
 		stands_alone(class_id, object_id))
 		refuse("create objects");
 }
@@ -141,7 +141,7 @@ changes_privileges_here(const Node *stmt)
 void
 paxos_local_database_utility(PaxosUtility *u)
 {
-	if (changes_privileges_here(u->pstmt->utilityStmt) && is_guarded())
+	if (changes_privileges_here(u->pstmt->utilityStmt) && is_restricted())
 		refuse("change privileges");
 	paxos_utility_pass(u);
 }

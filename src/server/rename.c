@@ -23,7 +23,7 @@
 #include "utils/builtins.h"
 #include "utils/inval.h"
 
-#include "base/errand.h"
+#include "base/database_worker.h"
 #include "base/error.h"
 #include "base/hold_off.h"
 #include "base/require.h"
@@ -75,7 +75,8 @@ take_name(int cluster, PaxosDatabasePlace *place, const char *name)
 	{
 		paxos_workers_hold_off(cluster, true);
 		TerminateOtherDBBackends(place->database); /* one of them can have a lock on it */
-		(void) paxos_errand(-1, place->database, rename_here, &new_name, sizeof(new_name));
+		(void) paxos_database_worker_call(-1, place->database, rename_here, &new_name,
+										  sizeof(new_name));
 		place->name = new_name;
 		paxos_place_update(cluster, place);
 	}

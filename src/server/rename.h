@@ -7,7 +7,7 @@
 
 #include "base/places.h"
 
-/* For the steward.  Returns whether it has taken a step, which has changed the place. */
+/* For the launcher.  Returns whether it has taken a step, which has changed the place. */
 extern bool paxos_rename_follow(int cluster, PaxosDatabasePlace *place, const char *name);
 
 #endif /* PAXOS_SERVER_RENAME_H */

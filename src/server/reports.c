@@ -23,7 +23,7 @@
 #include "base/sleep.h"
 #include "base/sql_function.h"
 #include "server/further.h"
-#include "server/standing.h"
+#include "server/status.h"
 
 PG_FUNCTION_INFO_V1(paxos_database_reports);
 PG_FUNCTION_INFO_V1(paxos_members_database_reports);
@@ -57,7 +57,7 @@ enum
 
 /* The name of a member is in a table of that database, but it has the same one in the root. */
 static const char *
-leader_name(const PaxosStanding *s, int cluster, const char *database)
+leader_name(const PaxosDatabaseStatus *s, int cluster, const char *database)
 {
 	ListCell *lc;
 
@@ -80,7 +80,8 @@ report(ReturnSetInfo *result, const char *name, const char *state, int cluster, 
 {
 	static const char *const memberships[] = {"starting", "no extension", "no cluster", "forming",
 											  "joining",  "member",       "fenced",     "removed"};
-	PaxosStanding s = cluster >= 0 ? paxos_standing_in(cluster) : (PaxosStanding){0};
+	PaxosDatabaseStatus s =
+		cluster >= 0 ? paxos_database_status(cluster) : (PaxosDatabaseStatus){0};
 	const char *leader = leader_name(&s, cluster, name);
 	const char *problem = number != 0 ? paxos_problem_of(number) : NULL;
 	Datum values[COLUMNS];

@@ -2,7 +2,7 @@
  * root.c
  *	  What a statement about a database does in the root: it asks the members, sends its step, and waits until they have followed.
  *
- * A member that is down or cut off has no say, and is not waited for.  Its steward follows later, or raises an alarm.  One that is
+ * A member that is down or cut off has no say, and is not waited for.  Its launcher follows later, or raises an alarm.  One that is
  * in contact with this node can have clients, so a database counts as being in use there unless the member says otherwise.
  *
  * No state.
@@ -13,7 +13,7 @@
 #include "utils/builtins.h"
 
 #include "admin/ask_members.h"
-#include "base/errand.h"
+#include "base/database_worker.h"
 #include "base/error.h"
 #include "base/places.h"
 #include "base/require.h"
@@ -25,7 +25,7 @@
 #include "roles/database_options.h"
 #include "roles/updated.h"
 #include "server/root.h"
-#include "server/standing.h"
+#include "server/status.h"
 #include "session/wait.h"
 
 /* Clients cannot take the connections that are reserved under this name. */
@@ -157,7 +157,7 @@ paxos_root_await_members(int64 number)
 	}
 }
 
-/* ---- errands ---- */
+/* ---- database workers ---- */
 
 static char *
 catch_up(const void *argument)
@@ -175,7 +175,7 @@ catch_up(const void *argument)
 void
 paxos_root_catch_up(PaxosRootView *root)
 {
-	const char *hex = paxos_errand_in(PAXOS_ROOT, catch_up, NULL, 0);
+	const char *hex = paxos_database_worker_call_in(PAXOS_ROOT, catch_up, NULL, 0);
 
 	(void) hex_decode(hex, 2 * sizeof(*root), (char *) root);
 }
@@ -234,7 +234,7 @@ paxos_root_list(int cluster)
 	PaxosDatabasePlace place;
 
 	(void) paxos_place_get(cluster, &place);
-	return atoi(paxos_errand_in(PAXOS_ROOT, list, &place, sizeof(place)));
+	return atoi(paxos_database_worker_call_in(PAXOS_ROOT, list, &place, sizeof(place)));
 }
 
 static void
@@ -315,7 +315,7 @@ change(const void *argument)
 static void
 send_change(Change c)
 {
-	(void) paxos_errand_in(PAXOS_ROOT, change, &c, sizeof(c));
+	(void) paxos_database_worker_call_in(PAXOS_ROOT, change, &c, sizeof(c));
 }
 
 void

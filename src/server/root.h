@@ -1,6 +1,6 @@
 /*
  * root.h
- *	  What a statement about a database does in the root (server/root.c).  All but the first send an errand there, and wait.
+ *	  What a statement about a database does in the root (server/root.c).  All but the first start a database worker there, and wait.
  */
 #ifndef PAXOS_SERVER_ROOT_H
 #define PAXOS_SERVER_ROOT_H

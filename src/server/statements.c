@@ -6,14 +6,14 @@
  *
  *		a place			this server alone knows of it, and lets no client in
  *		the database	PostgreSQL executes the statement, with all of its checks
- *		its row			the root's log settles the name; the other stewards create empty databases
+ *		its row			the root's log settles the name; the other launchers create empty databases
  *		its cluster		this server founds it, and the others join
  *		ready			when a majority of the root's voters have it
  *
- * Whatever ends the session before the last step, a steward abandons the number, and all that was made for it goes.  A database
+ * Whatever ends the session before the last step, a launcher abandons the number, and all that was made for it goes.  A database
  * that existed before is given back instead.
  *
- * DROP DATABASE and RENAME are one step of the root's log.  The stewards do the rest, on this server too.  The options of
+ * DROP DATABASE and RENAME are one step of the root's log.  The launchers do the rest, on this server too.  The options of
  * ALTER DATABASE travel like roles (roles/database_options.c).
  *
  * No state.
@@ -39,7 +39,7 @@
 #include "utils/syscache.h"
 
 #include "base/confidential.h"
-#include "base/errand.h"
+#include "base/database_worker.h"
 #include "base/error.h"
 #include "base/hold_off.h"
 #include "base/places.h"
@@ -57,8 +57,8 @@
 #include "roles/other_database.h"
 #include "server/founding.h"
 #include "server/root.h"
-#include "server/standing.h"
 #include "server/statements.h"
+#include "server/status.h"
 #include "server/template.h"
 #include "session/wait.h"
 
@@ -67,7 +67,7 @@ PG_FUNCTION_INFO_V1(paxos_add_database);
 
 #define LOOK_MS 5
 
-/* For the steward of this server, and for another session that is at work on the same name. */
+/* For the launcher of this server, and for another session that is at work on the same name. */
 #define PATIENCE_US UINT64CONST(30000000)
 
 /* For the members beyond a majority, unless the majority has taken longer. */
@@ -183,7 +183,7 @@ take_place(Making *m)
 			paxos_refuse_for_room("This server", room);
 		if ((m->cluster = paxos_place_give(&m->place, true)) >= 0)
 			return;
-		paxos_wake_steward();
+		paxos_wake_launcher();
 		sleep_briefly();
 	}
 }
@@ -252,8 +252,8 @@ await_voters(const Making *m, int reachable)
 
 	for (;;)
 	{
-		PaxosStanding s = paxos_standing_in(m->cluster);
-		PaxosStanding root = paxos_standing_in(PAXOS_ROOT);
+		PaxosDatabaseStatus s = paxos_database_status(m->cluster);
+		PaxosDatabaseStatus root = paxos_database_status(PAXOS_ROOT);
 		int voters = px_config_voters(&s.config) - !px_config_is_voter(&root.config, root.self);
 		px_usec now = paxos_now_us();
 		PaxosListing listing;
@@ -298,7 +298,7 @@ make(void *arg)
 		await_voters(m, reachable);
 }
 
-/* After an error of PostgreSQL's statement, the transaction can hold locks that the steward needs. */
+/* After an error of PostgreSQL's statement, the transaction can hold locks that the launcher needs. */
 static void
 make_or_undo(Making *m)
 {
@@ -316,14 +316,14 @@ make_or_undo(Making *m)
 		PG_FINALLY();
 		{
 			paxos_place_disown();
-			paxos_wake_steward();
+			paxos_wake_launcher();
 		}
 		PG_END_TRY();
 		return;
 	}
 	LWLockReleaseAll();
 	paxos_place_disown();
-	paxos_wake_steward();
+	paxos_wake_launcher();
 	deadline = paxos_now_us() + STRAGGLERS_US;
 	while (!TransactionIdIsValid(GetTopTransactionIdIfAny()) &&
 		   paxos_place_numbered(m->place.number) >= 0 && paxos_now_us() < deadline)
@@ -371,7 +371,7 @@ is_whole(PaxosRootView *root)
 
 	if (paxos_n_places == 0 && !paxos_server_is_whole())
 		return false;
-	while ((membership = paxos_standing_in(PAXOS_ROOT).membership) == PAXOS_NO_DATABASE &&
+	while ((membership = paxos_database_status(PAXOS_ROOT).membership) == PAXOS_NO_DATABASE &&
 		   database_named(paxos_cluster_database(PAXOS_ROOT)) != NULL && max_worker_processes > 0)
 	{
 		if (paxos_now_us() > deadline)
@@ -545,7 +545,8 @@ paxos_replicate_server(PG_FUNCTION_ARGS)
 	paxos_root_catch_up(root);
 	AcceptInvalidationMessages();
 	if (!paxos_database_replicates_all_kinds())
-		(void) paxos_errand_in(PAXOS_ROOT, replicate_root, &root->schema, sizeof(NameData));
+		(void) paxos_database_worker_call_in(PAXOS_ROOT, replicate_root, &root->schema,
+											 sizeof(NameData));
 	(void) paxos_root_submit(
 		(PaxosServerOp){PAXOS_SERVER_BEGIN, .name = paxos_database, .connection_limit = -1});
 	paxos_root_await_members(0);

@@ -24,7 +24,7 @@
 
 #include "base/clusters.h"
 #include "base/compat.h"
-#include "base/errand.h"
+#include "base/database_worker.h"
 #include "base/error.h"
 #include "base/hold_off.h"
 #include "base/require.h"
@@ -42,7 +42,7 @@
 /* As long as PostgreSQL waits for the sessions of a template to end. */
 #define SESSIONS_US UINT64CONST(5000000)
 
-/* The part of the template that copies lock to form a queue.  Part 1 is that of server/steward.c. */
+/* The part of the template that copies lock to form a queue.  Part 1 is that of server/launcher.c. */
 #define QUEUE 2
 
 static char *
@@ -125,7 +125,7 @@ paxos_template_hold(const char *name, px_usec began)
 			continue;
 		}
 		await_no_clients(cluster, template, name);
-		(void) paxos_errand_in(cluster, catch_up, NULL, 0);
+		(void) paxos_database_worker_call_in(cluster, catch_up, NULL, 0);
 		if (lock_if_unused(cluster, template))
 		{
 			paxos_hold_off_share(cluster, as_of);

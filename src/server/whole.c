@@ -2,8 +2,8 @@
  * whole.c
  *	  What an administrator does in the root, for all databases of the server.
  *
- * Changes of the members reach further databases through the stewards.  What concerns one server, and may have to work without
- * a majority, is repeated in each database by an errand.
+ * Changes of the members reach further databases through the launchers.  What concerns one server, and may have to work without
+ * a majority, is repeated in each database by a database worker.
  *
  * No state.
  */
@@ -15,14 +15,14 @@
 #include "admin/form.h"
 #include "admin/form_node.h"
 #include "admin/leave.h"
-#include "base/errand.h"
+#include "base/database_worker.h"
 #include "base/error.h"
 #include "base/places.h"
 #include "base/settings.h"
 #include "base/sleep.h"
 #include "base/subtransaction.h"
 #include "server/further.h"
-#include "server/standing.h"
+#include "server/status.h"
 #include "server/whole.h"
 
 #define LOOK_MS 20
@@ -67,7 +67,7 @@ drop_extension(void)
 	return error == NULL;
 }
 
-/* The place goes on keeping clients out.  If the server joins again, the steward prepares the database like any other member's. */
+/* The place goes on keeping clients out.  If the server joins again, the launcher prepares the database like any other member's. */
 static void
 drop_extension_after_leaving(void)
 {
@@ -84,7 +84,7 @@ static void
 detach(bool force)
 {
 	paxos_detach_here(force);
-	paxos_errand_commit();
+	paxos_database_worker_commit();
 	(void) drop_extension();
 }
 
@@ -114,7 +114,7 @@ in_one_database(const void *argument)
 	}
 	else if (task->what == PAXOS_ALL_FORCE_DETACH)
 		detach(true);
-	else if (task->what == PAXOS_ALL_TRUST && membership == PAXOS_FENCED)
+	else if (task->what == PAXOS_ALL_TRUST && membership == PAXOS_QUARANTINED)
 		(void) call("paxos_trust_node(true)");
 	else if (task->what == PAXOS_ALL_RECOVER)
 		(void) paxos_server_query("SELECT paxos.recover_as(true, $1, $2)", 2, params);
@@ -147,7 +147,8 @@ paxos_for_all_databases(PaxosForAll what, const char *conninfo, const char *name
 			place.database == MyDatabaseId)
 			continue;
 		error_context_stack = &context;
-		answer = paxos_errand(cluster, place.database, in_one_database, &task, sizeof(task));
+		answer = paxos_database_worker_call(cluster, place.database, in_one_database, &task,
+											sizeof(task));
 		error_context_stack = context.previous;
 		all &= answer == NULL || answer[0] == 't';
 	}
@@ -181,8 +182,8 @@ paxos_further_await_members(void)
 	{
 		for (;;)
 		{
-			PaxosStanding root = paxos_standing_in(PAXOS_ROOT);
-			PaxosStanding s = paxos_standing_in(cluster);
+			PaxosDatabaseStatus root = paxos_database_status(PAXOS_ROOT);
+			PaxosDatabaseStatus s = paxos_database_status(cluster);
 			PaxosDatabasePlace place;
 
 			if (!paxos_place_get(cluster, &place) || !place.ready || s.membership != PAXOS_MEMBER ||

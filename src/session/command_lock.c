@@ -100,7 +100,7 @@ paxos_command_lock(const PaxosCommand *command)
 		case PAXOS_COMMAND_LIST:
 			return lock_list(NIL, &command->u.list);
 		case PAXOS_COMMAND_TXN:
-			locks = lock_list(locks, &command->u.txn.guards);
+			locks = lock_list(locks, &command->u.txn.comparisons);
 			locks = lock_list(locks, &command->u.txn.then_ops);
 			return lock_list(locks, &command->u.txn.else_ops);
 		case PAXOS_COMMAND_DDL:

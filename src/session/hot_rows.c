@@ -1,9 +1,9 @@
 /*
  * hot_rows.c
- *	  Sessions wait for their node's turn at rows that several nodes want.
+ *	  Sessions wait for their node's reservation at rows that several nodes want.
  *
- * Whose turn it is says core/px_rotation.c, from what the learner tells it.  A session waits before it goes to a
- * row, for there it would only be ended again; and before it proposes its set, if another node's turn has begun
+ * The reservations are computed by core/px_rotation.c, from what the learner tells it.  A session waits before it goes to a
+ * row, for there it would only be ended again; and before it proposes its set, if another node's reservation has begun
  * meanwhile.  When that node has changed the row, such a session has lost.
  *
  * Not its business: which client of a node is next.  That is PostgreSQL's queue for the row.
@@ -68,7 +68,7 @@ nap(long ms)
 }
 
 static bool
-is_others_turn(px_keys keys)
+is_reserved_for_other(px_keys keys)
 {
 	bool yields;
 
@@ -86,9 +86,9 @@ paxos_rotation_let_pass(const uint64 *keys, int n)
 	if (n > MOST_KEYS || !paxos_rotation_is_active())
 		return;
 
-	/* One turn's time: at many rows it may always be somebody's turn. */
-	until = paxos_now_us() + PX_TURN_US;
-	while (paxos_is_doomed() == PAXOS_NOT_DOOMED && is_others_turn((px_keys){keys, n}) &&
+	/* One reservation's time: at many rows there may always be a reservation. */
+	until = paxos_now_us() + PX_RESERVATION_US;
+	while (paxos_is_doomed() == PAXOS_NOT_DOOMED && is_reserved_for_other((px_keys){keys, n}) &&
 		   paxos_now_us() < until)
 		nap(1);
 }
@@ -105,10 +105,10 @@ rest_ms(uint64 key)
 	until = px_rotation_waits_until(rotation, paxos_shared->node_id, keys, now);
 	LWLockRelease(paxos_queue_lock);
 
-	/* A turn that ends early lets the next one begin when the row has been unused, at the soonest. */
+	/* A reservation that ends early lets the next one begin when the row has been unused, at the soonest. */
 	if (until != 0)
 		return (long) ((Min(until - now, PX_UNUSED_US) + 999) / 1000);
-	return is_others_turn(keys) ? 1 : 0;
+	return is_reserved_for_other(keys) ? 1 : 0;
 }
 
 bool

@@ -1,6 +1,6 @@
 /*
  * hot_rows.h
- *	  Sessions wait for their node's turn at rows that several nodes want (session/hot_rows.c).
+ *	  Sessions wait for their node's reservation at rows that several nodes want (session/hot_rows.c).
  */
 #ifndef PAXOS_SESSION_HOT_ROWS_H
 #define PAXOS_SESSION_HOT_ROWS_H
@@ -11,7 +11,7 @@
 
 /*
  * Before a set that depends on these keys is queued: wait, not for long, as long as it is another
- * node's turn.  Returns early if the transaction is doomed.
+ * node's reservation.  Returns early if the transaction is doomed.
  */
 extern void paxos_rotation_let_pass(const uint64 *keys, int n);
 

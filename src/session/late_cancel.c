@@ -77,7 +77,7 @@ paxos_cancel_postpone(void)
 
 /* A procedure that commits is still running, in its portal. */
 void
-paxos_cancel_drop_expired_timeout(void)
+paxos_late_cancel_drop_expired_timeout(void)
 {
 	if (has_resumed && QueryCancelPending && ActivePortal == NULL &&
 		get_timeout_indicator(STATEMENT_TIMEOUT, true))

@@ -14,6 +14,6 @@ extern void paxos_cancel_postpone(void);
 /* The statement is about to wait or to retry: raise the cancellation that was postponed, if any. */
 extern void paxos_cancel_resume(void);
 
-extern void paxos_cancel_drop_expired_timeout(void);
+extern void paxos_late_cancel_drop_expired_timeout(void);
 
 #endif /* PAXOS_SESSION_LATE_CANCEL_H */

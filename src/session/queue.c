@@ -330,7 +330,7 @@ paxos_queue_settle(uint64 old_incarnation, uint64 old_last, uint64 new_incarnati
 }
 
 void
-paxos_queue_turn_away(bool settled)
+paxos_queue_reject_waiting(bool settled)
 {
 	if (pg_atomic_read_u32(&paxos_queue->n_waiting) == 0)
 		return;

@@ -113,7 +113,7 @@ extern void paxos_queue_settle(uint64 old_incarnation, uint64 old_last, uint64 n
  * the configuration that removed this node was applied with all before it, and so none of
  * them (settled).
  */
-extern void paxos_queue_turn_away(bool settled);
+extern void paxos_queue_reject_waiting(bool settled);
 
 /*
  * Does any session of this node wait for anything, be it for what others change?  Only a hint: a

@@ -18,7 +18,7 @@
  *	40003	numbered, and no result came back: time-out, cancel, termination,
  *			restart of a worker; DETAIL gives request_id when not NULL
  *	53400	queue memory full;	54000 larger than PX_MAX_COMMAND_BYTES
- *	55000	not preloaded, no cluster, fenced, removed; also if that came about while
+ *	55000	not preloaded, no cluster, quarantined, removed; also if that came about while
  *			the session waited, and then the command never takes effect
  * The caller holds no lock on a consensus table.  Commands about leases and locks are 'urgent' (session/cells.h).
  */

@@ -95,7 +95,7 @@ forget(void)
 }
 
 void
-paxos_waits_forget(void)
+paxos_wait_state_forget(void)
 {
 	if (has_waited)
 		forget();

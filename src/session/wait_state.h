@@ -47,6 +47,6 @@ extern PaxosWaits paxos_waits_of(int number);
 extern Size paxos_waits_shmem_size(void);
 extern void paxos_waits_shmem_init(void);
 
-extern void paxos_waits_forget(void);
+extern void paxos_wait_state_forget(void);
 
 #endif /* PAXOS_SESSION_WAIT_STATE_H */

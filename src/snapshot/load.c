@@ -111,7 +111,7 @@
 #include "replicated/server.h"
 #include "replicated/watermark.h"
 #include "roles/apply.h"
-#include "roles/fence.h"
+#include "roles/ddl_pause.h"
 #include "sequences/apply.h"
 #include "sequences/follow.h"
 #include "sequences/snapshot.h"

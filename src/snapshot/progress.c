@@ -26,10 +26,10 @@
 #include "snapshot/progress.h"
 
 #define MOST_FURTHER_LOADS 2
-#define TURN_LOOK_MS 20
+#define LOADING_LOOK_MS 20
 
 /* Held to count the loads and begin one. */
-#define TURN_LOCK paxos_lock_of(PAXOS_ROOT, PAXOS_LWLOCK_INTEGRITY)
+#define LOADING_LOCK paxos_lock_of(PAXOS_ROOT, PAXOS_LWLOCK_INTEGRITY)
 
 PG_FUNCTION_INFO_V1(paxos_snapshot_status);
 
@@ -48,7 +48,7 @@ is_loading(int cluster)
 
 /* A statement is waiting for a database that is not ready yet. */
 static bool
-is_its_turn(void)
+may_begin_loading(void)
 {
 	PaxosDatabasePlace place;
 	int loads = 0;
@@ -78,12 +78,12 @@ paxos_progress_begins(void)
 	if (!watches_exit)
 		before_shmem_exit(end_at_exit, (Datum) 0);
 	watches_exit = true;
-	LWLockAcquire(TURN_LOCK, LW_EXCLUSIVE);
-	while (!is_its_turn())
+	LWLockAcquire(LOADING_LOCK, LW_EXCLUSIVE);
+	while (!may_begin_loading())
 	{
-		LWLockRelease(TURN_LOCK);
-		PAXOS_SLEEP(TURN_LOOK_MS, "PaxosSnapshotTurn");
-		LWLockAcquire(TURN_LOCK, LW_EXCLUSIVE);
+		LWLockRelease(LOADING_LOCK);
+		PAXOS_SLEEP(LOADING_LOOK_MS, "PaxosSnapshotTurn");
+		LWLockAcquire(LOADING_LOCK, LW_EXCLUSIVE);
 	}
 	LWLockAcquire(paxos_learner_lock, LW_EXCLUSIVE);
 	p->state = PAXOS_SNAPSHOT_ASKING;
@@ -95,7 +95,7 @@ paxos_progress_begins(void)
 	p->ended = 0;
 	p->attempts++;
 	LWLockRelease(paxos_learner_lock);
-	LWLockRelease(TURN_LOCK);
+	LWLockRelease(LOADING_LOCK);
 }
 
 void

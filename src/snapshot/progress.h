@@ -7,7 +7,7 @@
 
 #include "base/shmem.h"
 
-/* One more attempt.  A further database waits here for its turn. */
+/* One more attempt.  A further database waits here until it may load. */
 extern void paxos_progress_begins(void);
 
 /* A source has been found. */

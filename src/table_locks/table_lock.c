@@ -103,7 +103,7 @@ paxos_holds_locks_everywhere(void)
 
 /* PostgreSQL releases the locks on this node. */
 void
-paxos_table_locks_release(SubTransactionId subtransaction)
+paxos_table_lock_release_all(SubTransactionId subtransaction)
 {
 	uint64 first = 0;
 	bool used = false;
@@ -140,13 +140,13 @@ hold_in_session(Oid relid, bool hold)
 
 /* No earlier, or the session would wait for its proxies during its turn. */
 void
-paxos_table_locks_after_locks(bool committed)
+paxos_table_lock_after_locks(bool committed)
 {
 	if (committed && OidIsValid(kept_table))
 		return;
 	kept_table = InvalidOid; /* an abort releases session-level locks, too */
 	if (table_locks != NIL)
-		paxos_table_locks_release(TopSubTransactionId);
+		paxos_table_lock_release_all(TopSubTransactionId);
 	paxos_link_end_transaction();
 }
 

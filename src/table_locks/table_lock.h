@@ -66,7 +66,7 @@ extern void paxos_lock_out_writers(px_slot base);
 /* Until paxos_bypass_end(), the learner may share those of these modes.  Locking such a table again waits for the learner. */
 extern void paxos_share_table_locks(LOCKMASK modes);
 
-extern void paxos_table_locks_after_locks(bool committed);
-extern void paxos_table_locks_release(SubTransactionId subtransaction);
+extern void paxos_table_lock_after_locks(bool committed);
+extern void paxos_table_lock_release_all(SubTransactionId subtransaction);
 
 #endif /* PAXOS_TABLE_LOCKS_TABLE_LOCK_H */

@@ -243,7 +243,7 @@ examine(Relation rel)
 		Node *trees = (Node *) list_make2(paxos_index_expressions(RelationGetRelid(index)),
 										  paxos_index_predicate(RelationGetRelid(index)));
 
-		paxos_guard_range_differences(rel, index);
+		paxos_wrap_range_differences(rel, index);
 		uses.of_indexes |= used;
 		uses.of_deferrable |= index->rd_index->indimmediate ? 0 : used;
 		uses.has_own_objects |= uses_own_objects(trees, NULL);
@@ -414,7 +414,7 @@ paxos_fixed_rows_build(Relation rel, Relation index, IndexInfo *info)
 	int settings = paxos_settings_of_index(index);
 	int nest_level = paxos_settings_fix(settings);
 
-	paxos_guard_range_differences(rel, index);
+	paxos_wrap_range_differences(rel, index);
 	if (settings != 0)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(info->ii_Context);

@@ -8,7 +8,7 @@
  * number, as a consensus table has: slot and position of that statement, the same on every
  * node.  paxos.object maps it to what it is here.  What becomes of it later goes through the
  * log too, whatever the setting is; a statement that would change it on this node alone is
- * refused (hooks/guard.c).
+ * refused (hooks/dispatch.c).
  *
  * What goes through the log may refer to what every node has: built in, a consensus table,
  * another such object, or what an extension brings.  The objects it refers to travel as

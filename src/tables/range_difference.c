@@ -29,17 +29,17 @@
 
 /* The caller holds buffer locks, so there is no subtransaction, and the counters that an error resets are restored. */
 static Datum
-guarded_difference(PG_FUNCTION_ARGS)
+wrapped_difference(PG_FUNCTION_ARGS)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	uint32 interrupts = InterruptHoldoffCount;
 	uint32 cancels = QueryCancelHoldoffCount;
-	FmgrInfo *guard = fcinfo->flinfo;
+	FmgrInfo *wrapper = fcinfo->flinfo;
 	volatile Datum result = Float8GetDatum(0);
 
 	PG_TRY();
 	{
-		fcinfo->flinfo = guard->fn_extra;
+		fcinfo->flinfo = wrapper->fn_extra;
 		result = FunctionCallInvoke(fcinfo);
 	}
 	PG_CATCH();
@@ -52,7 +52,7 @@ guarded_difference(PG_FUNCTION_ARGS)
 		QueryCancelHoldoffCount = cancels;
 	}
 	PG_END_TRY();
-	fcinfo->flinfo = guard;
+	fcinfo->flinfo = wrapper;
 	if (fcinfo->isnull)
 		result = Float8GetDatum(0);
 	fcinfo->isnull = false;
@@ -60,7 +60,7 @@ guarded_difference(PG_FUNCTION_ARGS)
 }
 
 static void
-guard_type(Oid type)
+wrap_type(Oid type)
 {
 	FmgrInfo *call;
 
@@ -70,16 +70,16 @@ guard_type(Oid type)
 	if (!type_is_range(type))
 		return;
 	call = &lookup_type_cache(type, TYPECACHE_RANGE_INFO)->rng_subdiff_finfo;
-	if (!OidIsValid(call->fn_oid) || call->fn_addr == guarded_difference ||
+	if (!OidIsValid(call->fn_oid) || call->fn_addr == wrapped_difference ||
 		!paxos_function_is_compiled(call->fn_oid))
 		return;
 	call->fn_extra =
 		memcpy(MemoryContextAlloc(CacheMemoryContext, sizeof(FmgrInfo)), call, sizeof(FmgrInfo));
-	call->fn_addr = guarded_difference;
+	call->fn_addr = wrapped_difference;
 }
 
 void
-paxos_guard_range_differences(Relation table, Relation index)
+paxos_wrap_range_differences(Relation table, Relation index)
 {
 	ListCell *lc;
 
@@ -90,8 +90,8 @@ paxos_guard_range_differences(Relation table, Relation index)
 		AttrNumber column = index->rd_index->indkey.values[i];
 
 		if (column > 0)
-			guard_type(TupleDescAttr(RelationGetDescr(table), column - 1)->atttypid);
+			wrap_type(TupleDescAttr(RelationGetDescr(table), column - 1)->atttypid);
 	}
 	foreach (lc, (List *) paxos_index_expressions(RelationGetRelid(index)))
-		guard_type(exprType(lfirst(lc)));
+		wrap_type(exprType(lfirst(lc)));
 }

@@ -8,6 +8,6 @@
 #include "utils/relcache.h"
 
 /* Call this before the process adds entries to an index of a consensus table. */
-extern void paxos_guard_range_differences(Relation table, Relation index);
+extern void paxos_wrap_range_differences(Relation table, Relation index);
 
 #endif /* PAXOS_TABLES_RANGE_DIFFERENCE_H */

@@ -13,7 +13,7 @@
  *	  still belongs to nobody.
  *
  * Owns: these two.  Not its business: statements that go through the log, which have been taken out
- * before (hooks/guard.c).
+ * before (hooks/dispatch.c).
  *
  * State: of the transaction.
  */

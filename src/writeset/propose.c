@@ -506,7 +506,7 @@ propose_notifications(bool needed)
 
 /* If the set is certified already, writeset/repeat.c has done all this. */
 void
-paxos_writeset_before_commit(void)
+paxos_propose_before_commit(void)
 {
 	bool has_actions = paxos_on_commit_possible();
 
@@ -553,7 +553,7 @@ paxos_writeset_prepare(PaxosPreparation *as)
 }
 
 void
-paxos_writeset_before_prepare(void)
+paxos_propose_before_prepare(void)
 {
 	(void) let_features_join();
 	if (paxos_capture_current() != NULL)
@@ -561,7 +561,7 @@ paxos_writeset_before_prepare(void)
 }
 
 void
-paxos_writeset_at_outcome(bool committed)
+paxos_propose_at_outcome(bool committed)
 {
 	if (!committed)
 		paxos_hand_over(false);
@@ -571,13 +571,13 @@ paxos_writeset_at_outcome(bool committed)
 }
 
 void
-paxos_writeset_at_prepare(void)
+paxos_propose_at_prepare(void)
 {
 	forget();
 }
 
 void
-paxos_writeset_at_rollback(SubTransactionId ended)
+paxos_propose_at_rollback(SubTransactionId ended)
 {
 	paxos_hand_over(true);
 	paxos_cursor_locks_keep(ended);

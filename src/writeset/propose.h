@@ -27,10 +27,10 @@ extern void paxos_writeset_is_heavy(void);
 /* All that it has changed has been rolled back: as if it began now. */
 extern void paxos_writeset_begin_anew(void);
 
-extern void paxos_writeset_before_commit(void);
-extern void paxos_writeset_before_prepare(void);
-extern void paxos_writeset_at_outcome(bool committed);
-extern void paxos_writeset_at_prepare(void);
-extern void paxos_writeset_at_rollback(SubTransactionId ended);
+extern void paxos_propose_before_commit(void);
+extern void paxos_propose_before_prepare(void);
+extern void paxos_propose_at_outcome(bool committed);
+extern void paxos_propose_at_prepare(void);
+extern void paxos_propose_at_rollback(SubTransactionId ended);
 
 #endif /* PAXOS_WRITESET_PROPOSE_H */

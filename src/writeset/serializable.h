@@ -1,6 +1,6 @@
 /*
  * serializable.h
- *	  What a SERIALIZABLE transaction has read (writeset/serializable.c), for the guard.
+ *	  What a SERIALIZABLE transaction has read (writeset/serializable.c), for the dispatcher.
  */
 #ifndef PAXOS_WRITESET_SERIALIZABLE_H
 #define PAXOS_WRITESET_SERIALIZABLE_H

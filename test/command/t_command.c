@@ -177,8 +177,8 @@ txn_command(void)
 	get = list.ops[1];
 	get.verb = PAXOS_VERB_GET;
 	c.kind = PAXOS_COMMAND_TXN;
-	c.u.txn.guards.n = 2;
-	c.u.txn.guards.ops = guards;
+	c.u.txn.comparisons.n = 2;
+	c.u.txn.comparisons.ops = guards;
 	c.u.txn.then_ops = list;
 	c.u.txn.else_ops.n = 1;
 	c.u.txn.else_ops.ops = &get;
@@ -395,25 +395,26 @@ test_commands(void)
 	c = txn_command();
 	bytes = paxos_command_encode(&c, &len);
 	ok(paxos_command_decode(bytes, len, &back) && back.kind == PAXOS_COMMAND_TXN &&
-		   back.u.txn.guards.n == 2 && back.u.txn.guards.ops[0].verb == PAXOS_VERB_EXISTS &&
-		   back.u.txn.guards.ops[1].verb == PAXOS_VERB_ABSENT && back.u.txn.then_ops.n == 2 &&
+		   back.u.txn.comparisons.n == 2 &&
+		   back.u.txn.comparisons.ops[0].verb == PAXOS_VERB_EXISTS &&
+		   back.u.txn.comparisons.ops[1].verb == PAXOS_VERB_ABSENT && back.u.txn.then_ops.n == 2 &&
 		   back.u.txn.then_ops.ops[1].verb == PAXOS_VERB_INSERT_UPDATE &&
 		   back.u.txn.else_ops.n == 1 && back.u.txn.else_ops.ops[0].verb == PAXOS_VERB_GET &&
 		   same_columns(4, c.u.txn.else_ops.ops[0].row, back.u.txn.else_ops.ops[0].n_row,
 						back.u.txn.else_ops.ops[0].row),
 	   "a transaction is decoded to what it was");
 	torment(bytes, len, command_is_canonical, "transaction");
-	c.u.txn.guards.ops[1].verb = PAXOS_VERB_HOLDS;
+	c.u.txn.comparisons.ops[1].verb = PAXOS_VERB_HOLDS;
 	ok(!refuses(&c), "a guard may be a condition on a lock");
-	c.u.txn.guards.ops[1].verb = PAXOS_VERB_GET;
+	c.u.txn.comparisons.ops[1].verb = PAXOS_VERB_GET;
 	ok(refuses(&c), "a guard that is none is refused");
 	c = txn_command();
 	c.u.txn.then_ops.ops[0].verb = PAXOS_VERB_ABSENT;
 	ok(refuses(&c), "a guard among the operations is refused");
 	c = txn_command();
-	c.u.txn.guards.n = c.u.txn.then_ops.n = c.u.txn.else_ops.n = 0;
+	c.u.txn.comparisons.n = c.u.txn.then_ops.n = c.u.txn.else_ops.n = 0;
 	bytes = paxos_command_encode(&c, &len);
-	ok(paxos_command_decode(bytes, len, &back) && back.u.txn.guards.n == 0 &&
+	ok(paxos_command_decode(bytes, len, &back) && back.u.txn.comparisons.n == 0 &&
 		   back.u.txn.then_ops.n == 0 && back.u.txn.else_ops.n == 0,
 	   "the lists of a transaction may be empty");
 

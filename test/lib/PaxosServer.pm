@@ -11,7 +11,7 @@ use warnings;
 use Exporter 'import';
 use PaxosCluster;
 
-our @EXPORT = qw(whole_cluster databases_of await_databases await_in steward_of worker_of slow_table hold_slow_learners);
+our @EXPORT = qw(whole_cluster databases_of await_databases await_in launcher_of worker_of slow_table hold_slow_learners);
 
 sub whole_cluster
 {
@@ -57,7 +57,7 @@ sub worker_of
 	});
 }
 
-sub steward_of { return worker_of($_[0], 'steward'); }
+sub launcher_of { return worker_of($_[0], 'steward'); }
 
 # Creates a table "item", each row of which takes the node $slow some seconds.
 sub slow_table

@@ -324,7 +324,7 @@ report_of(const Node *n, px_slot slot, int command)
 {
 	const Disk *d = &n->disk;
 	int earlier = first_promise(n, slot);
-	px_standing standing = {
+	px_failure_status status = {
 		.witness = n->witness,
 		.failing = n->learner.slot == slot,
 		.durable = d->durable,
@@ -333,9 +333,8 @@ report_of(const Node *n, px_slot slot, int command)
 		.promised_earlier = earlier < command,
 		.truncated = d->truncated,
 	};
-	px_report r = {.answered = true,
-				   .overruled = is_overruled(n),
-				   .stance = px_failure_stance(&standing, slot)};
+	px_report r = {
+		.answered = true, .overruled = is_overruled(n), .stance = px_failure_stance(&status, slot)};
 
 	r.earlier = (uint32_t) (r.stance == PX_STANCE_EARLIER ? earlier : command);
 	r.error = d->records[slot][r.earlier].error;

@@ -45,7 +45,7 @@ order(void)
 static void
 test_stance(void)
 {
-	px_standing s = {.durable = SLOT - 1, .applied = SLOT - 1};
+	px_failure_status s = {.durable = SLOT - 1, .applied = SLOT - 1};
 
 	is(px_failure_stance(&s, SLOT), PX_STANCE_PENDING, "a node has not tried");
 	s.failing = true;
@@ -55,7 +55,7 @@ test_stance(void)
 	s.record = PX_RECORD_PROMISED;
 	is(px_failure_stance(&s, SLOT), PX_STANCE_PROMISED, "a record is");
 
-	s = (px_standing){.durable = SLOT - 1, .applied = SLOT};
+	s = (px_failure_status){.durable = SLOT - 1, .applied = SLOT};
 	is(px_failure_stance(&s, SLOT), PX_STANCE_UNFLUSHED, "a crash could undo a commit");
 	s.durable = SLOT;
 	is(px_failure_stance(&s, SLOT), PX_STANCE_APPLIED, "until it is flushed");

@@ -1,6 +1,6 @@
 /*
  * t_rotation.c
- *	  Nodes that want the same rows have them in turns (protocol.md § 6.1, "Rotation").
+ *	  Nodes that want the same rows have them one after the other (protocol.md § 6.1, "Rotation").
  */
 #include "px_rotation.h"
 #include "unit.h"
@@ -78,7 +78,7 @@ test_holder_leaves(void)
 	now += CHANGE_US + PX_UNUSED_US;
 	px_rotation_won(&r, 2, row, now);
 	is(hold(2), PX_TENURE_US, "the holder that has left gets a turn");
-	now += PX_TURN_US;
+	now += PX_RESERVATION_US;
 	is(hold(2), 10 * PX_TENURE_US, "and no second one");
 }
 
@@ -102,12 +102,12 @@ test_claimant_leaves(void)
 	px_rotation_lost(&r, 2, row, now);
 	px_rotation_lost(&r, 3, row, now);
 	(void) hold(1);
-	now += PX_TURN_US - 1;
+	now += PX_RESERVATION_US - 1;
 	ok(rests(1, row) && rests(3, row), "a turn is waited for");
 	px_rotation_won(&r, 1, row, now); /* it was under way */
 	now++;
 	ok(rests(1, row) && !rests(3, row), "but not for ever: the next one begins");
-	now += PX_TURN_US;
+	now += PX_RESERVATION_US;
 	ok(!rests(1, row) && !rests(2, row) && !rests(3, row), "and ends");
 	px_rotation_lost(&r, 2, row, now);
 	ok(px_rotation_waits_until(&r, 2, row, now) != 0,
@@ -144,7 +144,7 @@ test_limits(void)
 	ok(r.n == 1 && r.claims[0].n == PX_CLAIM_KEYS, "old ones make room, and keys are bounded");
 }
 
-/* Whatever the others do, no node is kept from a row for longer than all turns take. */
+/* Whatever the others do, no node is kept from a row for longer than all reservations take. */
 static void
 test_nobody_starves(void)
 {
@@ -171,7 +171,8 @@ test_nobody_starves(void)
 		else if (px_random(&seed) % 2 == 0)
 			px_rotation_won(&r, node, row, now);
 	}
-	ok(longest > PX_TENURE_US && longest <= 6 * (PX_TENURE_US + PX_TURN_US), "nobody starves");
+	ok(longest > PX_TENURE_US && longest <= 6 * (PX_TENURE_US + PX_RESERVATION_US),
+	   "nobody starves");
 }
 
 /* The leader's wall clock is 'ahead' of this node's clock, and the slot comes so late.  How late does it seem? */

@@ -919,7 +919,7 @@ run_one(const PaxosDdlOp *op, Node *stmt, Oid table)
 		if (local_user != NULL && geterrcode() == ERRCODE_FEATURE_NOT_SUPPORTED &&
 			!paxos_error_of_data_type(error))
 			report_local_user(local_user);
-		/* Only what is replicated can depend on a consensus table (hooks/guard.c). */
+		/* Only what is replicated can depend on a consensus table (hooks/dispatch.c). */
 		if (geterrcode() == ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST)
 			(void) paxos_err_decided();
 		/* A partition has a trigger with the name of a clone.  The trials of version 1.2 do not find that. */

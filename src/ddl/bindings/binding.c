@@ -290,7 +290,7 @@ paxos_binding_check_partners(const ObjectAddress *object, const char *owner)
 }
 
 void
-paxos_bindings_forget(void)
+paxos_binding_forget_all(void)
 {
 	noted = NIL;
 	defined = NULL;

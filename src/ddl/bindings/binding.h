@@ -78,6 +78,6 @@ extern bool paxos_binding_differs_from_origin(const ObjectAddress *part);
 /* After a statement: checks what the noted objects refer to. */
 extern void paxos_binding_check_noted(void);
 
-extern void paxos_bindings_forget(void);
+extern void paxos_binding_forget_all(void);
 
 #endif /* PAXOS_DDL_BINDINGS_BINDING_H */

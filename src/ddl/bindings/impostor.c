@@ -431,7 +431,7 @@ concurrent_change(void)
 }
 
 void
-paxos_impostors_release(void)
+paxos_impostor_release_all(void)
 {
 	if (at_start != NULL)
 		UnregisterSnapshotFromOwner(at_start, TopTransactionResourceOwner);
@@ -456,7 +456,7 @@ flush_caches(void)
 void
 paxos_impostors_begin(const PaxosDdlOp *op)
 {
-	paxos_impostors_release();
+	paxos_impostor_release_all();
 	at_start = RegisterSnapshotOnOwner(GetLatestSnapshot(), TopTransactionResourceOwner);
 	command = op;
 	AcceptInvalidationMessages();
@@ -521,7 +521,7 @@ paxos_impostors_check_users(void)
 	{
 		if (!has_changed_user(lfirst_oid(lc)))
 			continue;
-		paxos_impostors_release();
+		paxos_impostor_release_all();
 		paxos_err_forget();
 		ereport(
 			ERROR,
@@ -537,7 +537,7 @@ paxos_impostors_end(void)
 {
 	char *change = at_start != NULL ? concurrent_change() : NULL;
 
-	paxos_impostors_release();
+	paxos_impostor_release_all();
 	if (change != NULL)
 	{
 		paxos_err_forget();

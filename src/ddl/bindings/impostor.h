@@ -36,6 +36,6 @@ extern PaxosImpostors paxos_impostors_of(const Node *stmt, const char *sql);
 /* In PG_CATCH(): if one of them can have caused the error, replaces it with an objection, or keeps it from being a result. */
 extern void paxos_impostors_blame(const PaxosImpostors *impostors);
 
-extern void paxos_impostors_release(void);
+extern void paxos_impostor_release_all(void);
 
 #endif /* PAXOS_DDL_BINDINGS_IMPOSTOR_H */

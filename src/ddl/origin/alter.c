@@ -193,7 +193,7 @@ execute_clauses(PaxosAlter *s, PaxosUtility *u, AlterTableStmt *stmt, List *belo
 
 	/* Defaults get the session's search path, whatever their functions have set in the trial. */
 	AtEOXact_GUC(false, nest_level);
-	paxos_rewrite_guard_trial(below, paxos_alter_compute_defaults, s);
+	paxos_rewrite_call_in_trial(below, paxos_alter_compute_defaults, s);
 	foreign_keys = paxos_deparse_fkey_clauses(s, stmt, below);
 	paxos_deparse_alter(s, stmt, clauses.using, below);
 	paxos_tree_check(&s->op, around, suspects);

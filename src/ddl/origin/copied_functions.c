@@ -22,7 +22,7 @@
 
 #include "base/alarm.h"
 #include "base/clusters.h"
-#include "base/errand.h"
+#include "base/database_worker.h"
 #include "base/error.h"
 #include "base/settings.h"
 #include "base/subtransaction.h"
@@ -137,7 +137,7 @@ paxos_copied_functions_main(Datum arg)
 
 		if (error != NULL)
 			appendStringInfo(&left, "%s%s: %s", left.len > 0 ? "; " : "", name, error->message);
-		paxos_errand_commit();
+		paxos_database_worker_commit();
 	}
 	if (left.len > 0)
 		paxos_alarm_raise(PAXOS_ALARM_TRIGGER_FUNCTIONS, 0, left.data);

@@ -32,7 +32,7 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
-#include "base/errand.h"
+#include "base/database_worker.h"
 #include "base/stand_aside.h"
 #include "base/trial.h"
 #include "ddl/origin/events.h"
@@ -146,7 +146,7 @@ call_if_due(PG_FUNCTION_ARGS)
 bool
 paxos_events_need_hook(Oid function)
 {
-	return (paxos_is_errand || (current != NULL && current->begun)) &&
+	return (paxos_is_database_worker || (current != NULL && current->begun)) &&
 		   get_func_rettype(function) == EVENT_TRIGGEROID;
 }
 
@@ -159,7 +159,7 @@ do_nothing(PG_FUNCTION_ARGS)
 bool
 paxos_events_skip_call(FmgrInfo *function)
 {
-	if (!paxos_is_errand || !paxos_events_need_hook(function->fn_oid))
+	if (!paxos_is_database_worker || !paxos_events_need_hook(function->fn_oid))
 		return false;
 	function->fn_addr = do_nothing;
 	return true;

@@ -28,7 +28,7 @@ extern CommandTag paxos_events_begin_step(void);
 extern bool paxos_events_need_hook(Oid function);
 extern void paxos_events_on_call(FmgrHookEventType event, FmgrInfo *function);
 
-/* True for the function of an event trigger in an errand.  Its call then does nothing. */
+/* True for the function of an event trigger in a database worker.  Its call then does nothing. */
 extern bool paxos_events_skip_call(FmgrInfo *function);
 
 #endif /* PAXOS_DDL_ORIGIN_EVENTS_H */

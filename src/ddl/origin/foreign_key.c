@@ -16,7 +16,7 @@
  *
  * A foreign key refers to a consensus table: a row of a local table would
  * be there on one node and not on others.  For the same reason none of a local table may refer
- * to a consensus table (hooks/guard.c).
+ * to a consensus table (hooks/dispatch.c).
  *
  * CREATE TABLE goes through the log as
  * CREATE TABLE without foreign keys and an ALTER TABLE ... ADD CONSTRAINT for each; its

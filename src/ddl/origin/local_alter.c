@@ -2,7 +2,7 @@
  * local_alter.c
  *	  An ALTER, GRANT or COMMENT that was meant for a local object must not change a replicated one.
  *
- * The guard decides by a statement's names that it is local.  PostgreSQL then looks them up again, and finds another
+ * The dispatcher decides by a statement's names that it is local.  PostgreSQL then looks them up again, and finds another
  * relation if, for example, the first one is dropped while the statement waits for its lock.  The object access hook
  * catches most of what follows (hooks/dependents.c), but is not told of every change: row-level security and the replica
  * identity are among the exceptions.

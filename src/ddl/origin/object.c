@@ -857,7 +857,7 @@ domain_of_constraint(Oid constraint)
 }
 
 void
-paxos_object_guard(Oid class_id, Oid object_id, bool dropped)
+paxos_object_refuse_change(Oid class_id, Oid object_id, bool dropped)
 {
 	ObjectAddress object = {class_id, object_id, 0};
 	ObjectAddress whole;

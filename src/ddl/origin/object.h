@@ -37,7 +37,7 @@ extern bool paxos_object_change(PaxosUtility *u, const ObjectAddress *object);
 extern bool paxos_object_alter_sequence(PaxosUtility *u, const ObjectAddress *object);
 
 /* 0A000 if this is an object that is changed through the log, or part of one. */
-extern void paxos_object_guard(Oid class_id, Oid object_id, bool dropped);
+extern void paxos_object_refuse_change(Oid class_id, Oid object_id, bool dropped);
 
 /* Tries the command on all members, and sends it.  False: something that it needs was changed meanwhile. */
 pg_nodiscard extern bool paxos_object_send(PaxosUtility *u, PaxosDdlOp *op);

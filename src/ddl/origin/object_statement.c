@@ -346,7 +346,7 @@ look_at_relations(Node *node, void *context)
 /*
  * A view goes through the log under paxos.ddl = all; and always if what it reads exists on every
  * node: on one node alone it would be in the way of statements about that.  One that reads
- * both is refused (hooks/guard.c).
+ * both is refused (hooks/dispatch.c).
  */
 static bool
 view_is_shared(PaxosUtility *u, ViewStmt *stmt, Node *name)

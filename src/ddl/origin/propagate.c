@@ -435,7 +435,7 @@ paxos_ddl_note_roles(void)
 }
 
 void
-paxos_ddl_at_outcome(bool is_committed)
+paxos_ddl_propagate_at_outcome(bool is_committed)
 {
 	if (is_committed)
 		committed = Max(committed, issued);
@@ -468,11 +468,11 @@ paxos_ddl_propagate(void)
 	propagate(reach);
 }
 
-/* The steward answers no client.  Nor is a database that has only been listed the end of a statement. */
+/* The launcher answers no client.  Nor is a database that has only been listed the end of a statement. */
 void
 paxos_ddl_propagate_step(PaxosServerStep step)
 {
-	if (paxos_shared->steward_procno == PaxosMyProcNumber() || step == PAXOS_SERVER_CREATE ||
+	if (paxos_shared->launcher_procno == PaxosMyProcNumber() || step == PAXOS_SERVER_CREATE ||
 		step == PAXOS_SERVER_CONVERT)
 		return;
 	paxos_further_logs_prepare();

@@ -38,7 +38,7 @@ extern void paxos_ddl_note_issued(void);
 
 /* The same, and it can change roles, which further databases use, too. */
 extern void paxos_ddl_note_roles(void);
-extern void paxos_ddl_at_outcome(bool is_committed);
+extern void paxos_ddl_propagate_at_outcome(bool is_committed);
 
 /* Before the client is told that it may go on: wait for the members if DDL has been committed. */
 extern void paxos_ddl_propagate(void);

@@ -616,7 +616,7 @@ restore_tables(Oid table, List *rewrites)
 }
 
 void
-paxos_rewrite_guard_trial(const List *tables, void (*function)(PaxosAlter *s), PaxosAlter *s)
+paxos_rewrite_call_in_trial(const List *tables, void (*function)(PaxosAlter *s), PaxosAlter *s)
 {
 	List *outer = incomplete_tables;
 	ListCell *lc;

@@ -35,8 +35,8 @@ extern Oid paxos_rewrite_restore(PaxosRewrite *r);
 extern void paxos_check_computed_types(TupleDesc computed, Relation rel);
 
 /* Calls the function in a trial.  Its queries may not use those of these tables that the trial has rewritten without their rows. */
-extern void paxos_rewrite_guard_trial(const List *tables, void (*function)(PaxosAlter *s),
-									  PaxosAlter *s);
+extern void paxos_rewrite_call_in_trial(const List *tables, void (*function)(PaxosAlter *s),
+										PaxosAlter *s);
 
 /*
  * If a member can decode logically, the changes so far become a step of the write set.  Decoding skips what that step

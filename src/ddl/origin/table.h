@@ -1,6 +1,6 @@
 /*
  * table.h
- *	  Between the guard, which sees every statement (hooks/guard.c), and the
+ *	  Between the dispatcher, which sees every statement (hooks/dispatch.c), and the
  *	  statements that go through the log (ddl/origin/table.c).
  */
 #ifndef PAXOS_DDL_ORIGIN_TABLE_H

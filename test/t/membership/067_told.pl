@@ -3,7 +3,7 @@
 # and not when paxos.statement_timeout comes.
 #
 # Fails without each of these:
-#	who waits on a node that was only told that it is removed is turned away (paxos_queue_turn_away)
+#	who waits on a node that was only told that it is removed is turned away (paxos_queue_reject_waiting)
 #	  ("whoever waits is answered")
 use strict;
 use warnings;

@@ -11,7 +11,7 @@ my ($n1, $n2, $n3) = $c->nodes;
 sub begin { return $n3->start_sql($_[0], name => 'origin'); }
 sub origin { return PaxosCluster::poll('the session', sub { $n3->sql(q{SELECT pid FROM pg_stat_activity WHERE application_name = 'origin'}) }); }
 sub await_row { my ($node, $condition) = @_; $node->poll_sql("SET paxos.read_consistency = local; SELECT EXISTS (SELECT FROM paxos.databases WHERE name = 'd' AND $condition)"); }
-sub hold_stewards { my @pids = map { steward_of($_) } @_; PaxosCluster::stand_still(@pids); return @pids; }
+sub hold_launchers { my @pids = map { launcher_of($_) } @_; PaxosCluster::stand_still(@pids); return @pids; }
 
 # PostgreSQL waits for a session of the template.
 sub begin_and_hold
@@ -79,13 +79,13 @@ $n1->sql(q{SELECT paxos_transfer_leadership('node1')});
 	kill_and_check('CREATE: in the cluster of one', $statement, 0);
 }
 {
-	my @held = hold_stewards($n1, $n2);
+	my @held = hold_launchers($n1, $n2);
 	my $statement = begin('CREATE DATABASE d');
 	await_row($n3, 'voters = 3');
 	kill_and_check('CREATE: after the root\'s configuration', $statement, 0, @held);
 }
 {
-	my @held = hold_stewards($n1, $n2);
+	my @held = hold_launchers($n1, $n2);
 	my $statement = begin('CREATE DATABASE d');
 	await_row($n3, 'voters = 3');
 	PaxosCluster::stand_still(origin());
@@ -94,7 +94,7 @@ $n1->sql(q{SELECT paxos_transfer_leadership('node1')});
 	kill_and_check('CREATE: after the others have loaded it', $statement, 0);
 }
 {
-	hold_stewards($n3);
+	hold_launchers($n3);
 	my $statement = begin('CREATE DATABASE d');
 	await_row($n1, q{state = 'ready'});
 	kill_and_check('CREATE: when it is ready', $statement, 1);
@@ -107,7 +107,7 @@ $n3->sql('CREATE TABLE t (id serial PRIMARY KEY)', database => 'd');
 	kill_and_check('DROP: during the checks', $statement, 1);
 }
 {
-	hold_stewards($n3);
+	hold_launchers($n3);
 	my $statement = begin('DROP DATABASE d');
 	await_databases('', $n1);
 	kill_and_check('DROP: after the decision', $statement, 0);

@@ -116,7 +116,7 @@ is($n1->sql("SELECT query FROM paxos.stat_activity WHERE NOT self AND pid = $ses
 	'<insufficient privilege>', 'a local role does not get the further privileges of its namesake');
 $session->close;
 
-# ---- a database is dropped while a steward waits for its log ----
+# ---- a database is dropped while a launcher waits for its log ----
 $n1->sql('CREATE ROLE leaver; GRANT CREATE ON DATABASE e TO leaver');
 my $proposer = worker_of($n3, 'proposer', 'e');
 $n3->sql_after_barrier('SELECT', database => 'e');
@@ -126,6 +126,6 @@ worker_of($n3, 'errand', 'e');
 my $dropping = $n1->start_sql('DROP DATABASE e WITH (FORCE)');
 await_databases('d', $n1, $n2);
 kill 'CONT', $proposer;
-is($n1->finish_sql($dropping)->{err} . databases_of($n3), 'd', 'a steward does not wait for a database that is gone');
+is($n1->finish_sql($dropping)->{err} . databases_of($n3), 'd', 'a launcher does not wait for a database that is gone');
 
 done_testing();

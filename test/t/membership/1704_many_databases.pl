@@ -12,10 +12,10 @@ sub usage
 {
 	my ($node) = @_;
 	$node->poll_sql(q{SELECT count(*) FROM pg_stat_activity WHERE backend_type IN ('paxos learner', 'paxos errand')}, 1);
-	my $steward = steward_of($node);
-	open my $f, '<', "/proc/$steward/status" or die $!;
+	my $launcher = launcher_of($node);
+	open my $f, '<', "/proc/$launcher/status" or die $!;
 	my ($kb) = map { /^RssAnon:\s+(\d+)/ } <$f>;
-	return ($node->sql(q{SELECT sum(allocated_size) FROM pg_shmem_allocations WHERE name LIKE 'paxos%'}), scalar(() = glob($node->datadir . '/paxos*')), $steward, $kb,
+	return ($node->sql(q{SELECT sum(allocated_size) FROM pg_shmem_allocations WHERE name LIKE 'paxos%'}), scalar(() = glob($node->datadir . '/paxos*')), $launcher, $kb,
 		$node->sql(q{SELECT allocated_size FROM pg_shmem_allocations WHERE name = '<anonymous>'}));
 }
 
@@ -30,7 +30,7 @@ for my $i (1 .. 100)
 }
 is($wrong, undef, 'each database was new');
 my @after = usage($nodes[0]);
-is("@after[0 .. 2]", "@before[0 .. 2]", 'the same shared memory, files and steward');
+is("@after[0 .. 2]", "@before[0 .. 2]", 'the same shared memory, files and launcher');
 cmp_ok($after[3] - $before[3], '<', 1024, "whose memory has not grown: $before[3] kB, then $after[3] kB");
 cmp_ok($after[4] - $before[4], '<', 65536, "PostgreSQL's lock table is all that can have grown");
 is(join(',', map { databases_of($_) } @nodes), ',,', 'nothing is left');

@@ -45,7 +45,7 @@ unlink $n3->datadir . '/paxos_places' or die $!;
 $n3->start;
 is(contents(), 'new b', 'databases get their places back');
 
-# ---- the origin of DROP ROLE dies while its fence is up ----
+# ---- the origin of DROP ROLE dies while its DDL pause lasts ----
 $n1->sql('CREATE ROLE doomed');
 my $session = $n3->session;
 $session->query('BEGIN; DROP ROLE doomed');
@@ -57,6 +57,6 @@ $session->ask('COMMIT');
 await_in($n1, $first, $epoch, $before + 1);
 $n3->kill9;
 await_in($n1, $first, 'GRANT SELECT ON t TO doomed; SELECT true');
-is($n2->sql(q{SELECT has_table_privilege('doomed', 't', 'SELECT')}, database => $first), 't', 'a steward releases a fence that has been left behind');
+is($n2->sql(q{SELECT has_table_privilege('doomed', 't', 'SELECT')}, database => $first), 't', 'a launcher releases a DDL pause that has been left behind');
 
 done_testing();

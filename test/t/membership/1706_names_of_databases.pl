@@ -62,7 +62,7 @@ $n3->start;
 is(PaxosCluster::poll('a login', sub { $n3->sql('TABLE item', database => 'shop') }), 'of shop', 'a node that has missed a swap never serves the wrong database');
 has('former shop', 'former', 'of restored', 'and follows');
 
-PaxosCluster::stand_still(steward_of($n3));
+PaxosCluster::stand_still(launcher_of($n3));
 my $statement = $n3->start_sql('ALTER DATABASE former RENAME TO old');
 await_databases('old shop', $n1);
 $n3->kill9;

@@ -23,13 +23,13 @@ sub add { my ($node) = @_; $n1->sql("SELECT paxos_add_member('" . $node->member_
 
 # ---- the root has a new voter that lacks the database ----
 leave($_) for $n2, $n3;
-my $steward = steward_of($n2);
-PaxosCluster::stand_still($steward);
+my $launcher = launcher_of($n2);
+PaxosCluster::stand_still($launcher);
 add($n2);
 $n1->poll_sql($voters, '1 4');
 $n1->poll_sql(q{SELECT problem ~ 'keeps its voters' FROM paxos.databases WHERE name = 'd'});
 is($n1->sql("INSERT INTO t VALUES (2); $voters", @d), '1', 'a database waits for a voter that it would depend on');
-kill 'CONT', $steward;
+kill 'CONT', $launcher;
 await_in($n2, 'd', $voters, '1 4');
 
 # ---- a witness ----
@@ -44,18 +44,18 @@ await_databases('d', $c->nodes);
 $n3->stop;
 is($n1->try('CREATE DATABASE e')->{err}, '', 'but not the witness');
 
-# ---- a rejoin, of which the stewards see only the end ----
+# ---- a rejoin, of which the launchers see only the end ----
 $n3->start;
 $n2->stop;
 my $data = $n2->datadir;
 system("cp -a '$data' '$data.copy' && rm -r '$data' && mv '$data.copy' '$data'") == 0 or BAIL_OUT("could not copy $data");
 $n2->start;
 $n2->poll_sql('SET paxos.read_consistency = local; SELECT state FROM paxos.status', 'fenced');
-my @stewards = map { steward_of($_) } $n1, $n3;
-PaxosCluster::stand_still(@stewards);
+my @launchers = map { launcher_of($_) } $n1, $n3;
+PaxosCluster::stand_still(@launchers);
 $n2->sql('CALL paxos_rejoin()');
 $n1->poll_sql($voters, '1 5 6');
-kill 'CONT', @stewards;
+kill 'CONT', @launchers;
 await_in($n2, 'd', $voters, '1 5 6');
 pass('the former id of a server that has rejoined does not keep it out');
 

@@ -105,7 +105,7 @@ CREATE FUNCTION meddle() RETURNS int LANGUAGE plpgsql AS $$
 CREATE FUNCTION looks_harmless() RETURNS int LANGUAGE plpgsql IMMUTABLE AS 'BEGIN RETURN public.meddle(); END';
 END
 $n1->fails('ALTER TABLE childplain ADD COLUMN n int DEFAULT looks_harmless()',
-	'0A000', qr/cannot execute ALTER TABLE in a function/, 'a default cannot alter tables behind the guard', %app);
+	'0A000', qr/cannot execute ALTER TABLE in a function/, 'a default cannot alter tables behind the dispatcher', %app);
 only_as_author('so nothing is added that a superuser would parse');
 
 $_->sql(<<'END') for $c->nodes;

@@ -94,7 +94,7 @@ $rival->query('ROLLBACK');
 $n3->sql('INSERT INTO t VALUES (100)', @d);
 is(everywhere(roles('x')), '0,0,0', 'nothing of these transactions remains');
 
-# The worker outlives its session, and comes with its commit after the steward's abort (paxos_verdict_commit()).
+# The worker outlives its session, and comes with its commit after the launcher's abort (paxos_verdict_commit()).
 my $workers = q{SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'paxos role statement'};
 $rival->query('BEGIN; ALTER ROLE r1 LOGIN');
 $n2->poll_sql($workers, 0);

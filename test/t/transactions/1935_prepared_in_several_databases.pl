@@ -31,8 +31,8 @@ $n2->fails("SET statement_timeout = '1s'; DROP ROLE intern", '57014', qr/cancel/
 $n1->sql(q{COMMIT PREPARED 'migration'}, database => 'd');
 is($n3->sql(q{SELECT to_regrole('intern')}), 'intern', 'and the role stays');
 
-my @stewards = map { steward_of($_) } $n2, $n3;
-PaxosCluster::stand_still(@stewards);
+my @launchers = map { launcher_of($_) } $n2, $n3;
+PaxosCluster::stand_still(@launchers);
 my $create = $n1->start_sql('CREATE DATABASE f');
 $n1->poll_sql(q{SELECT state FROM paxos.server_database WHERE name = 'f'}, 'creating');
 my $drop = $n1->start_sql(q{SET paxos.statement_timeout = '1s'; DROP ROLE intern}, name => 'drop');
@@ -40,7 +40,7 @@ PaxosCluster::poll('its time is over', sub {
 	!$n1->running_sql($drop) || $n1->sql(q{SELECT now() > query_start + interval '2.5s' FROM pg_stat_activity WHERE application_name = 'drop'}) eq 't';
 });
 ok($n1->running_sql($drop), 'DROP ROLE waits for CREATE DATABASE beyond paxos.statement_timeout');
-kill 'CONT', @stewards;
+kill 'CONT', @launchers;
 is($n1->finish_sql($create)->{err} . $n1->finish_sql($drop)->{err}, '', 'and both succeed');
 
 done_testing();

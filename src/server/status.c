@@ -1,8 +1,8 @@
 /*
- * standing.c
- *	  How this node stands in each database of a replicated server, as a process of any database sees it.
+ * status.c
+ *	  This node's status in each database of a replicated server, as a process of any database sees it.
  *
- * State: in shared memory, what keeps the steward from its work.  Only the steward writes it.
+ * State: in shared memory, what keeps the launcher from its work.  Only the launcher writes it.
  */
 #include "postgres.h"
 
@@ -19,9 +19,9 @@
 #include "net/node_ids.h"
 #include "replicated/closed.h"
 #include "net/connection.h"
-#include "server/standing.h"
+#include "server/status.h"
 
-/* Of the root, the steward, PostgreSQL's launcher, and two errands. */
+/* Of the root, our launcher, PostgreSQL's, and two database workers. */
 #define OTHER_WORKERS (PAXOS_WORKERS + 4)
 
 /* A place and a row of the listing can be of different databases. */
@@ -38,7 +38,7 @@ static Problem *problems = NULL;
 #define PROBLEMS_LOCK paxos_lock_of(PAXOS_ROOT, PAXOS_LWLOCK_INTEGRITY)
 
 static void
-read_alarms(int cluster, PaxosStanding *s)
+read_alarms(int cluster, PaxosDatabaseStatus *s)
 {
 	const PaxosShared *shared = paxos_shared_of(cluster);
 	uint64 of_root = 0;
@@ -56,11 +56,11 @@ read_alarms(int cluster, PaxosStanding *s)
 	LWLockRelease(paxos_lock_of(cluster, PAXOS_LWLOCK_INTEGRITY));
 }
 
-PaxosStanding
-paxos_standing_in(int cluster)
+PaxosDatabaseStatus
+paxos_database_status(int cluster)
 {
 	const PaxosShared *shared = paxos_shared_of(cluster);
-	PaxosStanding s = {0};
+	PaxosDatabaseStatus s = {0};
 	PaxosDatabasePlace place;
 	bool reaches_leader;
 	bool stuck;
@@ -83,8 +83,9 @@ paxos_standing_in(int cluster)
 	s.applied = shared->applied;
 	stuck = shared->stuck;
 	LWLockRelease(paxos_lock_of(cluster, PAXOS_LWLOCK_LEARNER));
-	s.has_data = s.membership == PAXOS_MEMBER && s.applied > 0 &&
-				 (paxos_witness || pg_atomic_read_u64(paxos_mark_of(cluster)) > PAXOS_MARK_CLOSED);
+	s.has_data =
+		s.membership == PAXOS_MEMBER && s.applied > 0 &&
+		(paxos_witness || pg_atomic_read_u64(paxos_closed_mark_of(cluster)) > PAXOS_MARK_CLOSED);
 	s.usable = s.has_data && reaches_leader && !stuck &&
 			   (!paxos_place_get(cluster, &place) || place.ready);
 	read_alarms(cluster, &s);
@@ -110,8 +111,8 @@ paxos_peer_in(int cluster, px_node node)
 void
 paxos_match_ids(int cluster, const char *database)
 {
-	PaxosStanding s = paxos_standing_in(cluster);
-	px_node self = paxos_standing_in(PAXOS_ROOT).self;
+	PaxosDatabaseStatus s = paxos_database_status(cluster);
+	px_node self = paxos_database_status(PAXOS_ROOT).self;
 	px_node members[PX_MAX_MEMBERS];
 	px_node in_root[PX_MAX_MEMBERS];
 	int n = 0;
@@ -196,7 +197,7 @@ paxos_is_in_line(int64 number)
 		return row == NULL && cluster < 0;
 	return paxos_place_get(cluster, &place) &&
 		   strcmp(NameStr(place.name), NameStr(row->name)) == 0 &&
-		   paxos_standing_in(cluster).usable;
+		   paxos_database_status(cluster).usable;
 }
 
 /* ---- problems ---- */

@@ -1,9 +1,9 @@
 /*
- * fence.h
- *	  Who waits for the order of roles on a replicated server (roles/fence.c).
+ * ddl_pause.h
+ *	  Who waits for the order of roles on a replicated server (roles/ddl_pause.c).
  */
-#ifndef PAXOS_ROLES_FENCE_H
-#define PAXOS_ROLES_FENCE_H
+#ifndef PAXOS_ROLES_DDL_PAUSE_H
+#define PAXOS_ROLES_DDL_PAUSE_H
 
 #include "utils/snapshot.h"
 
@@ -18,14 +18,14 @@ extern void paxos_order_sleep(void);
 /* Is this node a member of that cluster, and has its tables?  It may be -1. */
 extern bool paxos_has_data_of(int cluster);
 
-/* In a further database: until this node has applied the release of its last fence.  Returns that epoch; 57P03. */
+/* In a further database: until this node has applied the release of its last DDL pause.  Returns that epoch; 57P03. */
 extern int64 paxos_await_release(void);
 
 /* In a further database, before the trial of DDL.  Returns the roles for paxos_roles_digest(). */
 extern List *paxos_roles_before_trial(void);
 
 /* At its slot, the same without waiting. */
-extern List *paxos_roles_of_fence(void);
+extern List *paxos_roles_of_pause(void);
 
 /* The learner, before a command.  It waits a little for another log, and then raises an error that lets it try again. */
 extern void paxos_order_await(const PaxosCommand *command, px_slot slot);
@@ -43,4 +43,4 @@ extern void paxos_order_await_snapshot(const char *description);
 /* A role that the root's log has dropped is still needed by a further database here. */
 extern void paxos_role_drop_later(Oid role);
 
-#endif /* PAXOS_ROLES_FENCE_H */
+#endif /* PAXOS_ROLES_DDL_PAUSE_H */

@@ -1,14 +1,14 @@
 /*
- * standing.h
- *	  How this node stands in each database of a replicated server (server/standing.c).
+ * status.h
+ *	  This node's status in each database of a replicated server (server/status.c).
  */
-#ifndef PAXOS_SERVER_STANDING_H
-#define PAXOS_SERVER_STANDING_H
+#ifndef PAXOS_SERVER_STATUS_H
+#define PAXOS_SERVER_STATUS_H
 
 #include "base/shmem.h"
 #include "replicated/server.h"
 
-typedef struct PaxosStanding
+typedef struct PaxosDatabaseStatus
 {
 	PaxosMembership membership;
 	px_node self;
@@ -20,9 +20,9 @@ typedef struct PaxosStanding
 	bool usable;
 	int n_alarms;                 /* without those of a kind that the root has, too */
 	char alarm[PAXOS_ERROR_TEXT]; /* the first */
-} PaxosStanding;
+} PaxosDatabaseStatus;
 
-extern PaxosStanding paxos_standing_in(int cluster);
+extern PaxosDatabaseStatus paxos_database_status(int cluster);
 
 /* What the proposer of that cluster knows of a member; all zero if nothing. */
 extern PaxosPeerStatus paxos_peer_in(int cluster, px_node node);
@@ -37,7 +37,7 @@ extern void paxos_refuse_for_room(const char *where, int room) pg_attribute_nore
 /* A member's connection string, for another database. */
 extern char *paxos_conninfo_for(const char *conninfo, const char *database);
 
-/* Why the steward does not get on with that database.  NULL: it does. */
+/* Why the launcher does not get on with that database.  NULL: it does. */
 extern void paxos_problem_set(int64 number, const char *text);
 extern char *paxos_problem_of(int64 number);
 
@@ -47,4 +47,4 @@ extern bool paxos_is_in_line(int64 number);
 extern void paxos_problems_shmem_request(void);
 extern void paxos_problems_shmem_init(void);
 
-#endif /* PAXOS_SERVER_STANDING_H */
+#endif /* PAXOS_SERVER_STATUS_H */

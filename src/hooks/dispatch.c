@@ -1,5 +1,5 @@
 /*
- * guard.c
+ * dispatch.c
  *	  The first handler of utility statements.  It decides which of them are routed (hooks/route.c).
  *
  * It stands aside for the learner, for a trial, and for the extension's own script.  It handles the statements that concern the
@@ -40,7 +40,7 @@
 #include "gate/user_code.h"
 #include "guard/install.h"
 #include "hooks/dependents.h"
-#include "hooks/guard.h"
+#include "hooks/dispatch.h"
 #include "hooks/route.h"
 #include "hooks/statement.h"
 #include "leases/advisory.h"
@@ -60,7 +60,7 @@ static bool has_seen_prepare = false; /* never in the worker of a subscription *
  * checked in the statement, where an error would leave the block open: a PREPARE TRANSACTION that fails must roll back.
  */
 void
-paxos_guard_before_prepare(void)
+paxos_dispatch_before_prepare(void)
 {
 	ListCell *lc;
 
@@ -182,7 +182,7 @@ drop_own_extension(PaxosUtility *u)
 }
 
 void
-paxos_guard_utility(PaxosUtility *u)
+paxos_dispatch_utility(PaxosUtility *u)
 {
 	Node *parse = u->pstmt->utilityStmt;
 	int cluster;
@@ -283,7 +283,7 @@ paxos_guard_utility(PaxosUtility *u)
 }
 
 void
-paxos_guard_at_end(bool committed)
+paxos_dispatch_at_end(bool committed)
 {
 	if (committed && wake_at_commit)
 	{
@@ -297,7 +297,7 @@ paxos_guard_at_end(bool committed)
 }
 
 void
-paxos_guard_install(void)
+paxos_dispatch_install(void)
 {
 	paxos_dependents_install();
 	paxos_local_alter_install();

@@ -1,5 +1,5 @@
 /*
- * errand.c
+ * database_worker.c
  *	  Calling a function of this library in another database.
  *
  * A backend can reach neither the tables nor the log of another database, so it starts a worker there and waits.  The library is
@@ -9,7 +9,7 @@
  * A worker that stands in for a session (roles/delegate.c) is an exception.  It keeps a session's settings, begins and ends its
  * own transaction, and logs its errors.
  *
- * State: paxos_errand_watch, in each process.
+ * State: paxos_database_worker_watch, in each process.
  */
 #include "postgres.h"
 
@@ -26,7 +26,7 @@
 
 #include "base/clusters.h"
 #include "base/compat.h"
-#include "base/errand.h"
+#include "base/database_worker.h"
 #include "base/error.h"
 #include "base/hold_off.h"
 #include "base/places.h"
@@ -42,7 +42,7 @@
 #define RETRY_MS 5
 #define FREE_WORKER_US UINT64CONST(5000000)
 
-/* How often paxos_errand_watch is called if nothing sets the latch. */
+/* How often paxos_database_worker_watch is called if nothing sets the latch. */
 #define WATCH_MS 1000
 
 /* The type of the worker's last message.  The others are those of errors and notices. */
@@ -53,17 +53,17 @@ typedef struct Request
 {
 	int cluster;
 	Oid database;
-	PaxosErrand function;
+	PaxosDatabaseFunction function;
 	bool as_session;
 } Request;
 
 #define REQUEST_OF(queue) ((Request *) ((char *) (queue) + QUEUE_BYTES))
 #define ARGUMENT_OF(request) ((char *) (request) + MAXALIGN(sizeof(Request)))
 
-void (*paxos_errand_watch)(int cluster) = NULL;
-bool paxos_is_errand = false;
+void (*paxos_database_worker_watch)(int cluster) = NULL;
+bool paxos_is_database_worker = false;
 
-extern PGDLLEXPORT void paxos_errand_main(Datum arg);
+extern PGDLLEXPORT void paxos_database_worker_main(Datum arg);
 
 /* ---- the worker ---- */
 
@@ -90,7 +90,7 @@ commit(void)
 }
 
 void
-paxos_errand_commit(void)
+paxos_database_worker_commit(void)
 {
 	commit();
 	begin();
@@ -133,7 +133,7 @@ send_error(const ErrorData *error)
 }
 
 void
-paxos_errand_main(Datum arg)
+paxos_database_worker_main(Datum arg)
 {
 	dsm_segment *segment = dsm_attach(DatumGetUInt32(arg));
 	Request *request;
@@ -162,7 +162,7 @@ paxos_errand_main(Datum arg)
 	BackgroundWorkerInitializeConnectionByOid(request->database, InvalidOid,
 											  BGWORKER_BYPASS_ALLOWCONN);
 	paxos_worker_secure();
-	paxos_is_errand = true;
+	paxos_is_database_worker = true;
 	SetConfigOption("client_min_messages", "warning", PGC_SUSET, PGC_S_OVERRIDE);
 	PG_TRY();
 	{
@@ -187,8 +187,8 @@ paxos_errand_main(Datum arg)
 /* ---- the caller ---- */
 
 dsm_segment *
-paxos_errand_request(int cluster, Oid database, bool as_session, PaxosErrand function,
-					 const void *argument, Size size)
+paxos_database_worker_request(int cluster, Oid database, bool as_session,
+							  PaxosDatabaseFunction function, const void *argument, Size size)
 {
 	dsm_segment *segment = dsm_create(QUEUE_BYTES + MAXALIGN(sizeof(Request)) + size + 1, 0);
 	Request *request = REQUEST_OF(dsm_segment_address(segment));
@@ -201,14 +201,14 @@ paxos_errand_request(int cluster, Oid database, bool as_session, PaxosErrand fun
 }
 
 BackgroundWorkerHandle *
-paxos_errand_start(dsm_segment *segment, const char *type)
+paxos_database_worker_start(dsm_segment *segment, const char *type)
 {
 	BackgroundWorker worker = {.bgw_flags =
 								   BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,
 							   .bgw_start_time = BgWorkerStart_RecoveryFinished,
 							   .bgw_restart_time = BGW_NEVER_RESTART,
 							   .bgw_library_name = PAXOS_EXTENSION,
-							   .bgw_function_name = "paxos_errand_main",
+							   .bgw_function_name = "paxos_database_worker_main",
 							   .bgw_main_arg = UInt32GetDatum(dsm_segment_handle(segment)),
 							   .bgw_notify_pid = MyProcPid};
 	BackgroundWorkerHandle *handle;
@@ -219,7 +219,7 @@ paxos_errand_start(dsm_segment *segment, const char *type)
 }
 
 shm_mq_result
-paxos_errand_receive(shm_mq_handle *queue, bool notices, char **answer)
+paxos_database_worker_receive(shm_mq_handle *queue, bool notices, char **answer)
 {
 	shm_mq_result received;
 	Size length;
@@ -256,7 +256,7 @@ start_worker(dsm_segment *segment)
 	px_usec deadline = paxos_now_us() + FREE_WORKER_US;
 	BackgroundWorkerHandle *handle;
 
-	while ((handle = paxos_errand_start(segment, WORKER_TYPE)) == NULL)
+	while ((handle = paxos_database_worker_start(segment, WORKER_TYPE)) == NULL)
 	{
 		if (max_worker_processes == 0 || paxos_now_us() > deadline)
 			ereport(ERROR, (errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
@@ -273,10 +273,10 @@ await_answer(shm_mq_handle *queue, int cluster)
 	shm_mq_result received;
 	char *answer = NULL;
 
-	while ((received = paxos_errand_receive(queue, true, &answer)) == SHM_MQ_WOULD_BLOCK)
+	while ((received = paxos_database_worker_receive(queue, true, &answer)) == SHM_MQ_WOULD_BLOCK)
 	{
-		if (paxos_errand_watch != NULL)
-			paxos_errand_watch(cluster);
+		if (paxos_database_worker_watch != NULL)
+			paxos_database_worker_watch(cluster);
 		PAXOS_SLEEP(WATCH_MS, "PaxosErrand");
 	}
 	if (received != SHM_MQ_SUCCESS)
@@ -294,9 +294,11 @@ terminate(dsm_segment *segment, Datum worker)
 }
 
 char *
-paxos_errand(int cluster, Oid database, PaxosErrand function, const void *argument, Size size)
+paxos_database_worker_call(int cluster, Oid database, PaxosDatabaseFunction function,
+						   const void *argument, Size size)
 {
-	dsm_segment *segment = paxos_errand_request(cluster, database, false, function, argument, size);
+	dsm_segment *segment =
+		paxos_database_worker_request(cluster, database, false, function, argument, size);
 	MemoryContext caller = CurrentMemoryContext;
 	char *volatile result = NULL;
 
@@ -324,11 +326,12 @@ paxos_errand(int cluster, Oid database, PaxosErrand function, const void *argume
 }
 
 char *
-paxos_errand_in(int cluster, PaxosErrand function, const void *argument, Size size)
+paxos_database_worker_call_in(int cluster, PaxosDatabaseFunction function, const void *argument,
+							  Size size)
 {
 	PaxosDatabasePlace place;
 
 	if (!paxos_place_get(cluster, &place))
 		place.database = get_database_oid(paxos_cluster_database(cluster), false);
-	return paxos_errand(cluster, place.database, function, argument, size);
+	return paxos_database_worker_call(cluster, place.database, function, argument, size);
 }

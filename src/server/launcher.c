@@ -1,11 +1,11 @@
 /*
- * steward.c
+ * launcher.c
  *	  The worker that makes this server's databases what the root's log says.
  *
  * It compares the listing with the places, and takes one step for each difference.  It remembers nothing that matters, so a crash
  * at any point only makes it look again.  What fails is tried again, and is shown as a problem meanwhile.
  *
- * Invariant: it drops a database only if the log has spent the number of its place.  Then either a user has dropped it, or it was
+ * Invariant: it drops a database only if the root's log has ended the database with that number.  Then either a user has dropped it, or it was
  * made for a statement that has failed, and no client has ever been let in.  Nothing follows from a missing row or from a name.
  *
  * State: when it has last tried or seen what.
@@ -34,7 +34,7 @@
 
 #include "acceptor/journal_file.h"
 #include "base/alarm.h"
-#include "base/errand.h"
+#include "base/database_worker.h"
 #include "base/error.h"
 #include "base/hold_off.h"
 #include "base/places.h"
@@ -49,7 +49,7 @@
 #include "server/founding.h"
 #include "server/rename.h"
 #include "server/root.h"
-#include "server/standing.h"
+#include "server/status.h"
 #include "session/wait.h"
 #include "tables/table.h"
 
@@ -62,7 +62,7 @@
 #define EAGER_PAUSE_US (SECOND / 20)
 #define PAUSE_US SECOND
 
-/* So long a founder may be unreachable, a fence may stand, and a node may wait for the leader after it has been admitted. */
+/* So long a founder may be unreachable, a DDL pause may last, and a node may wait for the leader after it has been admitted. */
 #define GONE_US (3 * SECOND)
 #define JOINING_US (10 * SECOND)
 
@@ -79,8 +79,8 @@ typedef struct Memo
 	px_usec unusable_since;
 	px_usec joined_at;
 	px_usec gone_since; /* of its founder */
-	px_usec fence_since;
-	int64 fence;
+	px_usec pause_since;
+	int64 pause_at;
 	px_slot aligned_root; /* the configurations that were found to agree, plus one */
 	px_slot aligned;
 } Memo;
@@ -96,10 +96,10 @@ typedef struct Case
 
 static Memo memos[2 * PAXOS_MAX_PLACES];
 static PaxosListing listing;
-static PaxosStanding root;
+static PaxosDatabaseStatus root;
 static bool busy;
 
-extern PGDLLEXPORT void paxos_steward_main(Datum arg);
+extern PGDLLEXPORT void paxos_launcher_main(Datum arg);
 
 static void
 begin(void)
@@ -232,7 +232,7 @@ join(Case *c, bool anew)
  * hand the database to the others first.  The read index proves that the root's members do not know more of this node than it does.
  */
 static void
-begin_if_due(const Case *c, const PaxosStanding *s)
+begin_if_due(const Case *c, const PaxosDatabaseStatus *s)
 {
 	bool is_recorded = s->membership >= PAXOS_FORMING && s->self == root.self;
 	PaxosRootView *view;
@@ -256,7 +256,7 @@ begin_if_due(const Case *c, const PaxosStanding *s)
 
 /* Its configuration is read before the root's, or a member that has just joined both would be taken for a stranger. */
 static void
-align(const Case *c, const PaxosStanding *s)
+align(const Case *c, const PaxosDatabaseStatus *s)
 {
 	PaxosRootView *view;
 
@@ -275,15 +275,15 @@ align(const Case *c, const PaxosStanding *s)
 
 /* Whoever has put it up is usually about to release it. */
 static void
-release_stale_fence(const Case *c)
+release_stale_pause(const Case *c)
 {
-	int64 fence = paxos_fence_of(c->cluster);
+	int64 pause_at = paxos_ddl_pause_of(c->cluster);
 
-	if (fence != c->memo->fence)
-		c->memo->fence_since = paxos_now_us();
-	c->memo->fence = fence;
-	if (fence > listing.epochs.released && paxos_now_us() > c->memo->fence_since + GONE_US)
-		submit(PAXOS_SERVER_RELEASE, fence);
+	if (pause_at != c->memo->pause_at)
+		c->memo->pause_since = paxos_now_us();
+	c->memo->pause_at = pause_at;
+	if (pause_at > listing.epochs.released && paxos_now_us() > c->memo->pause_since + GONE_US)
+		submit(PAXOS_SERVER_RELEASE, pause_at);
 }
 
 /* After REASSIGN OWNED or DROP OWNED in another database, whose transaction holds the lock until it has ended. */
@@ -315,7 +315,7 @@ static void
 tend(Case *c)
 {
 	PaxosShared *shared = paxos_shared_of(c->cluster);
-	PaxosStanding s;
+	PaxosDatabaseStatus s;
 
 	if (!c->place.prepared)
 	{
@@ -338,14 +338,14 @@ tend(Case *c)
 	}
 
 	/* A node that is quarantined gives up its tables only if an administrator has decided that for the root. */
-	s = paxos_standing_in(c->cluster);
+	s = paxos_database_status(c->cluster);
 	if (paxos_has_root_ids(c->row->number) && s.membership >= PAXOS_NO_CLUSTER)
 		begin_if_due(c, &s);
 	else if (s.membership == PAXOS_NO_CLUSTER ||
 			 (s.membership == PAXOS_JOINING && paxos_now_us() > c->memo->joined_at + JOINING_US))
 		join(c, false);
 	else if (s.membership == PAXOS_REMOVED ||
-			 (s.membership == PAXOS_FENCED && c->place.root_node != root.self))
+			 (s.membership == PAXOS_QUARANTINED && c->place.root_node != root.self))
 	{
 		paxos_wait_applied(paxos_wait_read_index()); /* this node is still a member of the root */
 		join(c, true);
@@ -357,7 +357,7 @@ tend(Case *c)
 	busy |= !s.has_data && paxos_now_us() < c->memo->unusable_since + ALARM_US;
 	if (!s.usable)
 		return;
-	release_stale_fence(c);
+	release_stale_pause(c);
 	send_privileges(c->cluster, c->place.database);
 	if (s.leader == s.self)
 		align(c, &s);
@@ -403,7 +403,7 @@ drop(const Case *c)
 	ereport(LOG, (errmsg("paxos steward: database \"%s\" was dropped", NameStr(c->place.name))));
 }
 
-/* The other members drop or rename their copies at once, so an errand in it could wait for a majority that never comes. */
+/* The other members drop or rename their copies at once, so a database worker in it could wait for a majority that never comes. */
 static void
 give_up_if_changed(int cluster)
 {
@@ -555,14 +555,14 @@ static void
 visit(int64 number, const char *name, StringInfo troubled)
 {
 	Case c = {memo_of(number), paxos_listed(&listing, number, NULL), paxos_place_numbered(number)};
-	PaxosStanding s = {0};
+	PaxosDatabaseStatus s = {0};
 	ErrorData *error;
 
 	if (c.memo == NULL || c.memo->seen || (c.cluster >= 0 && !paxos_place_get(c.cluster, &c.place)))
 		return;
 	c.memo->seen = true;
 	if (c.cluster >= 0)
-		s = paxos_standing_in(c.cluster);
+		s = paxos_database_status(c.cluster);
 	if (s.usable && c.row != NULL)
 		c.memo->unusable_since = 0;
 	else if (c.memo->unusable_since == 0)
@@ -612,7 +612,7 @@ go_round(void)
 
 	initStringInfo(&troubled);
 	busy = !paxos_places_clean();
-	root = paxos_standing_in(PAXOS_ROOT);
+	root = paxos_database_status(PAXOS_ROOT);
 	if (in_transaction(read_listing, NULL) != NULL)
 		return;
 	for (int cluster = paxos_n_clusters; cluster < PaxosAllClusters(); cluster++)
@@ -657,7 +657,7 @@ go_round(void)
 }
 
 void
-paxos_steward_main(Datum arg)
+paxos_launcher_main(Datum arg)
 {
 	MemoryContext round =
 		AllocSetContextCreate(TopMemoryContext, "paxos steward", ALLOCSET_DEFAULT_SIZES);
@@ -670,8 +670,8 @@ paxos_steward_main(Datum arg)
 			(void) paxos_place_start_workers(cluster);
 	}
 	paxos_worker_begin(SignalHandlerForConfigReload, die, paxos_learner_lock,
-					   &paxos_shared->steward_procno);
-	paxos_errand_watch = give_up_if_changed;
+					   &paxos_shared->launcher_procno);
+	paxos_database_worker_watch = give_up_if_changed;
 	for (;;)
 	{
 		MemoryContextReset(round);

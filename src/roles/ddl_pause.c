@@ -1,5 +1,5 @@
 /*
- * fence.c
+ * ddl_pause.c
  *	  Who waits for the order of roles on a replicated server: DDL at its origin, learners, and snapshots.  roles/order.c has the protocol.
  *
  * State: how long the learner has been waiting.
@@ -17,7 +17,7 @@
 #include "replicated/closed.h"
 #include "replicated/server.h"
 #include "roles/change.h"
-#include "roles/fence.h"
+#include "roles/ddl_pause.h"
 #include "roles/replicated.h"
 #include "session/missed_ddl.h"
 #include "session/wait.h"
@@ -49,17 +49,17 @@ bool
 paxos_has_data_of(int cluster)
 {
 	return cluster >= 0 && paxos_shared_of(cluster)->membership == PAXOS_MEMBER &&
-		   pg_atomic_read_u64(paxos_mark_of(cluster)) > PAXOS_MARK_CLOSED;
+		   pg_atomic_read_u64(paxos_closed_mark_of(cluster)) > PAXOS_MARK_CLOSED;
 }
 
 /* ---- definitions of a further database, at their origin ---- */
 
 static bool
-is_released(int64 fence_epoch)
+is_released(int64 pause_epoch)
 {
 	PaxosListing listing;
 
-	return paxos_listing_copy(&listing) && listing.epochs.released >= fence_epoch &&
+	return paxos_listing_copy(&listing) && listing.epochs.released >= pause_epoch &&
 		   paxos_stamp_of_roles() != 0;
 }
 
@@ -70,10 +70,10 @@ paxos_await_release(void)
 
 	for (;;)
 	{
-		int64 fence_epoch = paxos_epochs_read(NULL).announced;
+		int64 pause_epoch = paxos_epochs_read(NULL).announced;
 
-		if (is_released(fence_epoch))
-			return fence_epoch;
+		if (is_released(pause_epoch))
+			return pause_epoch;
 		if (paxos_now_us() > deadline)
 			ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
 							errmsg("the roles of this node are not up to date"),
@@ -86,11 +86,11 @@ paxos_await_release(void)
 
 /* Every text mentions the empty name. */
 static List *
-roles_of_epoch(int64 fence_epoch)
+roles_of_epoch(int64 pause_epoch)
 {
 	PaxosReplicatedRole *all = palloc0(sizeof(PaxosReplicatedRole));
 
-	all->id = fence_epoch + 1;
+	all->id = pause_epoch + 1;
 	return list_make1(all);
 }
 
@@ -101,7 +101,7 @@ paxos_roles_before_trial(void)
 }
 
 List *
-paxos_roles_of_fence(void)
+paxos_roles_of_pause(void)
 {
 	return roles_of_epoch(paxos_epochs_read(NULL).announced);
 }
@@ -137,16 +137,16 @@ await_root(uint64 stamp, bool outlasts)
 	}
 }
 
-/* How a further database of this node stands to a fence in its log. */
+/* How a further database of this node stands to a DDL pause in its log. */
 typedef enum Approach
 {
-	NEEDS_NO_WAIT, /* it is past the fence, or will get a snapshot that is */
+	NEEDS_NO_WAIT, /* it is past the DDL pause, or will get a snapshot that is */
 	APPROACHES,
-	LOADS /* a snapshot from before the fence, which the change would make useless */
+	LOADS /* a snapshot from before the DDL pause, which the change would make useless */
 } Approach;
 
 static Approach
-approach_of(int cluster, uint64 fence)
+approach_of(int cluster, uint64 pause_at)
 {
 	const PaxosShared *of = paxos_shared_of(cluster);
 	PaxosSnapshotState state;
@@ -158,25 +158,25 @@ approach_of(int cluster, uint64 fence)
 	loaded = of->snapshot.slot;
 	applied = of->applied;
 	LWLockRelease(paxos_lock_of(cluster, PAXOS_LWLOCK_LEARNER));
-	if (paxos_stamp_is_applied(cluster, fence))
+	if (paxos_stamp_is_applied(cluster, pause_at))
 		return NEEDS_NO_WAIT;
 
-	/* A snapshot from behind the fence is waiting for the root. */
+	/* A snapshot from behind the DDL pause is waiting for the root. */
 	if (state == PAXOS_SNAPSHOT_COPYING || state == PAXOS_SNAPSHOT_FINISHING)
-		return paxos_stamp_covers(cluster, fence, loaded + 1) ? LOADS : NEEDS_NO_WAIT;
+		return paxos_stamp_covers(cluster, pause_at, loaded + 1) ? LOADS : NEEDS_NO_WAIT;
 
 	/* All but the first will have their data, or know their snapshot, in a moment. */
 	return paxos_has_data_of(cluster) || state == PAXOS_SNAPSHOT_ASKING ||
 				   (state == PAXOS_SNAPSHOT_LOADED && applied <= loaded &&
 					paxos_takes_part(of->membership)) ||
 				   of->membership == PAXOS_NO_DATABASE ||
-				   pg_atomic_read_u64(paxos_mark_of(cluster)) == PAXOS_MARK_UNKNOWN
+				   pg_atomic_read_u64(paxos_closed_mark_of(cluster)) == PAXOS_MARK_UNKNOWN
 			   ? APPROACHES
 			   : NEEDS_NO_WAIT;
 }
 
 static void
-await_fences(const PaxosServerOp *op, px_slot slot)
+await_pauses(const PaxosServerOp *op, px_slot slot)
 {
 	static px_slot at = 0;
 	static px_slot progress = 0;
@@ -232,7 +232,7 @@ void
 paxos_order_await(const PaxosCommand *command, px_slot slot)
 {
 	if (command->kind == PAXOS_COMMAND_SERVER && command->u.server.step == PAXOS_SERVER_ORDER)
-		await_fences(&command->u.server, slot);
+		await_pauses(&command->u.server, slot);
 	if (command->after == 0 || !PaxosIsFurther(paxos_cluster))
 		return;
 	await_root(command->after, false);
@@ -256,21 +256,21 @@ paxos_order_look_after_start(void)
 
 /* ---- snapshots ---- */
 
-/* While a fence is up, or the root is ahead of this database, its objects and the names of roles may not belong together. */
+/* While a DDL pause lasts, or the root is ahead of this database, its objects and the names of roles may not belong together. */
 List *
 paxos_order_describe(List *changes, Snapshot snapshot)
 {
-	int64 fence_epoch = paxos_epochs_read(snapshot).announced;
+	int64 pause_epoch = paxos_epochs_read(snapshot).announced;
 	PaxosListing listing;
 	PaxosDatabasePlace place;
 	const PaxosListed *row = NULL;
 
 	if (paxos_listing_copy(&listing) && paxos_place_get(paxos_cluster, &place))
 		row = paxos_listed(&listing, place.number, NULL);
-	if (row == NULL || !is_released(fence_epoch) ||
+	if (row == NULL || !is_released(pause_epoch) ||
 		listing.epochs.announced > listing.epochs.released ||
 		(paxos_stamp_covers(paxos_cluster, row->awaited, 1) &&
-		 fence_epoch < listing.epochs.announced))
+		 pause_epoch < listing.epochs.announced))
 		ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
 						errmsg("roles are being changed, or are not up to date on this node")));
 	return paxos_role_change_add(changes, PAXOS_ROLE_STAMP, NULL,
