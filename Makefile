@@ -72,9 +72,13 @@ src/base/version.o src/base/version.bc: override CPPFLAGS += -DPAXOS_PRETEND_NEX
 src/base/version.o src/base/version.bc: FORCE
 endif
 
+# An include names a folder without its group, as in "session/wait.h" (src/README.md).
+GROUPS = entry workers features commit log formats
+SOURCE_DIRS = $(addprefix $(srcdir)/src/,base/ core/ $(GROUPS:%=%/*/) features/ddl/*/)
+
 # srcdir is where this file is, also when make is called from another directory (PGXS
 # sets it below).
-OBJS = $(filter-out src/core/px_crc32c.o,$(patsubst $(srcdir)/%.c,%.o,$(sort $(wildcard $(srcdir)/src/*.c $(srcdir)/src/*/*.c $(srcdir)/src/ddl/*/*.c))))
+OBJS = $(filter-out src/core/px_crc32c.o,$(patsubst $(srcdir)/%.c,%.o,$(sort $(wildcard $(srcdir)/src/*.c $(addsuffix *.c,$(SOURCE_DIRS))))))
 DATA_built = $(EXTENSION_SCRIPTS)
 PGFILEDESC = "paxos_ext - consensus-backed tables"
 
@@ -99,7 +103,7 @@ EXTRA_CLEAN += $(PAXOSCTL) $(PAXOSCTL_OBJS)
 EXTRA_CLEAN += regression.diffs
 
 # srcdir can be "./", and ccache misreads a path that begins with ".//".
-PG_CPPFLAGS = -I$(srcdir:%/=%)/src -I$(libpq_srcdir) -I$(shell $(PG_CONFIG) --includedir)
+PG_CPPFLAGS = -I$(srcdir:%/=%)/src $(GROUPS:%=-I$(srcdir:%/=%)/src/%) -I$(libpq_srcdir) -I$(shell $(PG_CONFIG) --includedir)
 # C23, by the name that the compilers of Debian 12 know too.  These flags also reach Clang, which makes the bitcode.
 PG_CPPFLAGS += -std=gnu2x
 PG_CFLAGS = -Wall -Wextra -Wno-unused-parameter -Wno-sign-compare -Wno-missing-field-initializers -Wno-clobbered
@@ -190,7 +194,7 @@ ifeq ($(strip $(OBJS)),)
 $(error no C files in $(srcdir)/src)
 endif
 
-$(OBJS): $(wildcard $(srcdir)/src/*/*.h $(srcdir)/src/ddl/*/*.h) src/built_for
+$(OBJS): $(wildcard $(addsuffix *.h,$(SOURCE_DIRS))) src/built_for
 
 # Objects are made for one server and its options: with another PG_CONFIG or COPT they are
 # made anew.

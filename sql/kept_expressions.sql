@@ -1,4 +1,4 @@
--- The learner keeps expressions by their text (src/keyed/expression.c): what is kept gives what reading it anew gives.
+-- The learner keeps expressions by their text (src/features/keyed/expression.c): what is kept gives what reading it anew gives.
 \set SHOW_CONTEXT never
 
 -- one text, tables of other types

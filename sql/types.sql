@@ -80,7 +80,7 @@ CREATE TABLE bad (id int PRIMARY KEY, x aclitem) USING paxos;
 DROP TYPE mood, pair;
 DROP DOMAIN posint;
 
--- what functions depend on: whether they travel.  Every immutable one that is built in is known, and a new one must be (src/values/portable_list.h).
+-- what functions depend on: whether they travel.  Every immutable one that is built in is known, and a new one must be (src/formats/values/portable_list.h).
 SELECT oid::regprocedure AS unknown FROM pg_proc
 WHERE oid < 10000 AND provolatile = 'i' AND prokind = 'f' AND NOT proretset AND prorettype <> 'internal'::regtype AND 'internal'::regtype <> ALL (proargtypes::oid[])
     AND paxos.function_depends_on(oid) IS NULL

@@ -3,7 +3,7 @@
  *	  Room in shared memory for the clusters of further databases.
  *
  * PostgreSQL hands out shared memory only when it starts.  So paxos.max_databases clusters are laid out then, behind those of
- * paxos.database, and each gets its database later (src/server).  Its workers are dynamic ones.
+ * paxos.database, and each gets its database later (src/features/server).  Its workers are dynamic ones.
  *
  * Invariants:
  *

@@ -21,7 +21,7 @@
  * its 1.2 T are longer than the keeper's T as long as no clock runs a fifth faster than another.
  *
  * Only the decisions are here.  The caller keeps the sessions, in whatever it likes to keep them in,
- * proposes, and looks at the tables: src/leases, test/sim/sessions.c.
+ * proposes, and looks at the tables: src/features/leases, test/sim/sessions.c.
  */
 #ifndef PX_KEEPER_H
 #define PX_KEEPER_H

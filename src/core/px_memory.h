@@ -11,7 +11,7 @@
  * forgotten.  And a copy of a data directory is known by its sentinel file.
  *
  * Only the decisions are here.  Who keeps what where, greets whom and is quarantined how
- * is the glue's: src/acceptor/memory.c and acceptor/identity.c, test/sim/sim_amnesia.c.
+ * is the glue's: src/log/acceptor/memory.c and acceptor/identity.c, test/sim/sim_amnesia.c.
  */
 #ifndef PX_MEMORY_H
 #define PX_MEMORY_H

@@ -13,7 +13,7 @@ PG_CONFIG ?= pg_config
 SRC = ../../src
 CORE = $(SRC)/core
 SAN = -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer
-FUZZ_CFLAGS = -std=gnu2x -g -O1 -Wall -Wextra -Werror -I. -I$(SRC) -I$(CORE) $(SAN)
+FUZZ_CFLAGS = -std=gnu2x -g -O1 -Wall -Wextra -Werror -I. -I$(SRC) $(addprefix -I$(SRC)/,workers log formats) -I$(CORE) $(SAN)
 PG_CFLAGS = -Wno-unused-parameter -Wno-sign-compare -Wno-missing-field-initializers \
 	-Wno-ignored-attributes -isystem $(shell $(PG_CONFIG) --includedir-server) \
 	-isystem $(shell $(PG_CONFIG) --includedir)
@@ -27,7 +27,7 @@ OPTIONS = -max_len=4096 -timeout=5 -rss_limit_mb=1500 -use_value_profile=1 \
 	-print_final_stats=1 -artifact_prefix=failed/
 
 CORE_SRC = $(wildcard $(CORE)/px_*.c)
-HDR = $(wildcard *.h $(SRC)/*/*.h)
+HDR = $(wildcard *.h $(SRC)/*/*.h $(SRC)/*/*/*.h)
 
 all: $(TARGETS:%=build/fuzz_%)
 
@@ -51,14 +51,14 @@ build/command_server.o: ../command/server.c $(HDR) Makefile | build
 	$(CLANG) $(FUZZ_CFLAGS) $(PG_CFLAGS) -Dmalloc=fuzz_malloc -Drealloc=fuzz_realloc -Dfree=fuzz_free -c -o $@ $<
 
 COMMAND = build/bytes.o build/command.o build/compress.o build/result.o
-$(COMMAND): build/%.o: $(SRC)/command/%.c $(HDR) Makefile | build
+$(COMMAND): build/%.o: $(SRC)/formats/command/%.c $(HDR) Makefile | build
 	$(CLANG) $(FUZZ_CFLAGS) $(PG_CFLAGS) -c -o $@ $<
 
 EXPRESSION = build/expression_rules.o build/expression_read.o build/expression_write.o
-$(EXPRESSION): build/%.o: $(SRC)/values/%.c $(HDR) Makefile | build
+$(EXPRESSION): build/%.o: $(SRC)/formats/values/%.c $(HDR) Makefile | build
 	$(CLANG) $(FUZZ_CFLAGS) $(PG_CFLAGS) -fno-pie -c -o $@ $<
 
-build/fuzz_command.o build/fuzz_answer.o build/fuzz_expr.o: build/%.o: %.c $(SRC)/proposer/message.c $(HDR) Makefile | build
+build/fuzz_command.o build/fuzz_answer.o build/fuzz_expr.o: build/%.o: %.c $(SRC)/workers/proposer/message.c $(HDR) Makefile | build
 	$(CLANG) $(FUZZ_CFLAGS) $(PG_CFLAGS) -c -o $@ $<
 
 build/fuzz_command: build/command_server.o $(COMMAND)

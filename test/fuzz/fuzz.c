@@ -4,7 +4,7 @@
  */
 #include "fuzz.h"
 
-/* what a peer's number may be at most; src/acceptor/procedures.c, paxos_arg_u64() */
+/* what a peer's number may be at most; src/log/acceptor/procedures.c, paxos_arg_u64() */
 #define LARGEST_ARGUMENT ((uint64_t) INT64_MAX / 4 * 3)
 
 void

@@ -1,7 +1,7 @@
 /*
  * fuzz_acceptor.c
  *	  Fuzz target: the acceptor (src/core/px_acceptor.c) under any messages in any
- *	  order, called as src/acceptor/transition.c calls it.
+ *	  order, called as src/log/acceptor/transition.c calls it.
  *
  * A byte string is a sequence of events: messages of every kind with arbitrary
  * fields (within what paxos_sql_... lets through: that is the callers' part),

@@ -1,6 +1,6 @@
 /*
  * fuzz_answer.c
- *	  Fuzz target: answers of other nodes as src/proposer/message.c reads them from a
+ *	  Fuzz target: answers of other nodes as src/workers/proposer/message.c reads them from a
  *	  result in binary: one row, and in a promise four arrays of it.
  *
  * proposer/message.c is compiled into this file, to reach its static functions, and
@@ -19,9 +19,9 @@
 #undef GetMemoryChunkContext
 #define GetMemoryChunkContext(peer) ((MemoryContext) NULL)
 
-#include "../../src/acceptor/accept_message.c"
-#include "../../src/acceptor/forward_message.c"
-#include "../../src/proposer/message.c"
+#include "../../src/log/acceptor/accept_message.c"
+#include "../../src/log/acceptor/forward_message.c"
+#include "../../src/workers/proposer/message.c"
 
 #undef printf
 #undef fprintf

@@ -1,6 +1,6 @@
 /*
  * fuzz_command.c
- *	  Fuzz target: commands and their results (src/command/command.c, result.c), as they come
+ *	  Fuzz target: commands and their results (src/formats/command/command.c, result.c), as they come
  *	  in origin batches that another node made, and from the log.
  *
  * The first byte says which.  What decodes is encoded again: the encoding is

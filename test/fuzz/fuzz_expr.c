@@ -1,7 +1,7 @@
 /*
  * fuzz_expr.c
  *	  Fuzz target: expressions over a row as they come in a command
- *	  (paxos_expr_decode() of src/values/expression_write.c).
+ *	  (paxos_expr_decode() of src/formats/values/expression_write.c).
  *
  * What is read there is evaluated by the server's executor, which believes the
  * types of what it gets: a datum of another type is a wild pointer.  So what

@@ -262,7 +262,7 @@ legal_ballot(fuzz_bytes *b)
 {
 	uint64_t round = fuzz_number(b, px_ballot_round(view.highest_seen));
 
-	/* as arg_own_ballot() in src/acceptor/procedures.c: no leaps */
+	/* as arg_own_ballot() in src/log/acceptor/procedures.c: no leaps */
 	round %= px_ballot_round(local.promised) + (UINT64_C(1) << 32);
 	return px_ballot_make(px_min64(px_max64(round, 1), PX_MAX_ROUND), 1 + fuzz_u8(b) % 6);
 }

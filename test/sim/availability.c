@@ -4,7 +4,7 @@
  *
  * Each node has a client that draws a number, locks a row and commits, again and again.  The seed chooses one fault,
  * its victim, and whether that is the leader, has the roles, or shares its row with the others.  The log is taken for
- * granted, and an election takes one to two timeouts.  Connections have a direction, as in src/proposer/mail.c.
+ * granted, and an election takes one to two timeouts.  Connections have a direction, as in src/workers/proposer/mail.c.
  *
  * On each healthy node
  *	- commits never pause for more than three election timeouts, and then keep at least half their rate;
@@ -403,7 +403,7 @@ tick(px_node n)
 	flush(n, 0);
 }
 
-/* ---- clients, as in src/sequences/nextval.c and src/row_locks/transaction.c ---- */
+/* ---- clients, as in src/features/sequences/nextval.c and src/features/row_locks/transaction.c ---- */
 
 static void
 append(Client *c, px_range_command command)

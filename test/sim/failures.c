@@ -5,7 +5,7 @@
  *	  and an operator who does not care what absent members have done.
  *
  * What the rest of the simulator proves is taken for granted: there is one log, and every node gets
- * it.  A node does what src/learner/failure.c does, one small step at a time.  In particular it
+ * it.  A node does what src/workers/learner/failure.c does, one small step at a time.  In particular it
  * asks one member in a step, so that its reports are stale when it acts on them.
  *
  * At no moment

@@ -4,7 +4,7 @@
  *	  late commands, crashes, cuts, lagging nodes, canceled calls, and counters that make room.
  *
  * What the rest of the simulator proves is taken for granted: there is one log, and every node gets it.  A
- * session does what src/sequences/nextval.c does, one step at a time.
+ * session does what src/features/sequences/nextval.c does, one step at a time.
  *
  * At no moment
  *	- is a number returned twice;

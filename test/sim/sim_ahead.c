@@ -1,6 +1,6 @@
 /*
  * sim_ahead.c
- *	  A learner carries a slot out while it is being decided, as src/learner/ahead.c does: the decisions are the
+ *	  A learner carries a slot out while it is being decided, as src/workers/learner/ahead.c does: the decisions are the
  *	  servers' own, src/core/px_ahead.c.
  *
  * Nothing of an open transaction shows here.  So the learner only keeps the value, and applies that one, not what

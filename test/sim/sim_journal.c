@@ -1,6 +1,6 @@
 /*
  * sim_journal.c
- *	  The journal, as src/acceptor/journal.c has it: the decisions are the servers' own, src/core/px_journal.c.
+ *	  The journal, as src/log/acceptor/journal.c has it: the decisions are the servers' own, src/core/px_journal.c.
  *
  * An Accept that the journal takes flushes nothing of the WAL.  So a crash can keep it, and lose what was
  * committed long before it.

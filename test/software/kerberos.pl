@@ -1,7 +1,7 @@
 # Nodes log in with tickets of MIT Kerberos, and GSSAPI encrypts all that goes between them.  It cuts messages
 # into packets of 16 kB, and keeps what it has deciphered where no socket shows it.
 #
-# Fails without input_can_be_seen() in src/acceptor/direct_call.c.
+# Fails without input_can_be_seen() in src/log/acceptor/direct_call.c.
 use strict;
 use warnings;
 use File::Temp qw(tempdir);

@@ -3,7 +3,7 @@
  *	  What a query says and is to mean something more where there are other nodes, replaced when the query
  *	  is planned: calls of setval(), pg_notify() and pg_advisory_lock() with its kin become calls of
  *	  functions of ours (sequences/setval.c, notify/capture.c, leases/advisory.c), and xmin of a consensus
- *	  table becomes the version of the row (hooks/row_version.c).  For nextval() see sequences/calls.c,
+ *	  table becomes the version of the row (row_version/row_version.c).  For nextval() see sequences/calls.c,
  *	  for pg_logical_emit_message() logical/message.c, for pg_prepared_xact() prepared/list.c,
  *	  and for pg_get_publication_tables() logical/unpublished.c.
  *
@@ -38,13 +38,13 @@
 #include "base/stand_aside.h"
 #include "base/trial.h"
 #include "hooks/call_rewrite.h"
-#include "hooks/row_version.h"
 #include "keyed/columns.h"
 #include "leases/advisory.h"
 #include "logical/message.h"
 #include "logical/unpublished.h"
 #include "notify/capture.h"
 #include "prepared/list.h"
+#include "row_version/row_version.h"
 #include "sequences/calls.h"
 #include "sequences/ordered_catalog.h"
 #include "sequences/setval.h"

@@ -29,7 +29,7 @@
 #include "gate/inlining.h"
 #include "gate/user_code.h"
 #include "hooks/call_rewrite.h"
-#include "hooks/row_version.h"
+#include "row_version/row_version.h"
 #include "tables/function_catalog.h"
 
 static Oid announced = InvalidOid;

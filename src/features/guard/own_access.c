@@ -193,7 +193,7 @@ table_of_new_trigger(Oid trigger)
 	return table;
 }
 
-/* A foreign key makes triggers on the referenced table, too.  Replicated tables have their own rules (src/ddl). */
+/* A foreign key makes triggers on the referenced table, too.  Replicated tables have their own rules (src/features/ddl). */
 void
 paxos_own_access_check_trigger(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id,
 							   void *arg)

@@ -1,6 +1,6 @@
 /*
  * row_digest.c
- *	  paxos.row_version(): the number that stands for xmin of a consensus table (hooks/row_version.c).
+ *	  paxos.row_version(): the number that stands for xmin of a consensus table (row_version/row_version.c).
  *
  * It is a digest of the row, and so the same on every node.  It has 32 bits, like xmin: one change in four
  * billion goes unnoticed.  So does a change that leaves the row as it was, or was reverted.  Columns count
@@ -45,7 +45,7 @@
 #include "admin/cluster_key.h"
 #include "base/compat.h"
 #include "base/digest.h"
-#include "hooks/row_digest.h"
+#include "row_version/row_digest.h"
 #include "tables/readable.h"
 #include "tables/table.h"
 #include "values/value_text.h"

@@ -1,6 +1,6 @@
 /*
  * row_digest.h
- *	  paxos.row_version(): the number that stands for xmin (hooks/row_digest.c).
+ *	  paxos.row_version(): the number that stands for xmin (row_version/row_digest.c).
  */
 #ifndef PAXOS_HOOKS_ROW_DIGEST_H
 #define PAXOS_HOOKS_ROW_DIGEST_H

@@ -5,7 +5,7 @@
  * Object-relational mappers read xmin with a row, and save with WHERE id = $1 AND xmin = $2.  Transaction
  * IDs are local to each node: a row that was read on one node could not be saved on another, or, if the IDs
  * happened to be equal, a newer version would be overwritten.  So the planner replaces xmin by a digest of
- * the row (hooks/row_digest.c).
+ * the row (row_version/row_digest.c).
  *
  * Tools that copy tables use xmin in another way: they keep the highest value seen, and ask for the rows above
  * it.  That needs transaction IDs, which paxos.xmin = transaction gives them.  Without it:
@@ -45,8 +45,8 @@
 #include "base/compat.h"
 #include "base/error.h"
 #include "base/stand_aside.h"
-#include "hooks/row_digest.h"
-#include "hooks/row_version.h"
+#include "row_version/row_digest.h"
+#include "row_version/row_version.h"
 #include "tables/function_catalog.h"
 #include "tables/stored_tree.h"
 #include "tables/table.h"

@@ -1,6 +1,6 @@
 /*
  * row_version.h
- *	  xmin of a consensus table: the same on every node (hooks/row_version.c).
+ *	  xmin of a consensus table: the same on every node (row_version/row_version.c).
  */
 #ifndef PAXOS_HOOKS_ROW_VERSION_H
 #define PAXOS_HOOKS_ROW_VERSION_H

@@ -1,5 +1,5 @@
 -- 06-not-null.sql
---    NOT NULL constraints that version 1.3 can have left different between nodes (src/learner/upgrade.c).
+--    NOT NULL constraints that version 1.3 can have left different between nodes (src/workers/learner/upgrade.c).
 
 CREATE TABLE paxos.unchecked_not_null (
     objid   oid NOT NULL,

@@ -1,6 +1,6 @@
 -- 50-expiry.sql
---    Keys of paxos.kv that belong to a lease or have a time to live (src/leases/kv_expiry.c), and rows that
---    expire (src/leases/expiry.c).
+--    Keys of paxos.kv that belong to a lease or have a time to live (src/features/leases/kv_expiry.c), and rows that
+--    expire (src/features/leases/expiry.c).
 
 -- It stands beside paxos.kv, so that members with older scripts agree on the rows of that table.
 CREATE TABLE paxos.kv_expiry (

@@ -1,5 +1,5 @@
 -- 60-databases.sql
---    Options and names of the databases of a replicated server (src/roles/database_options.c, src/server/rename.c).
+--    Options and names of the databases of a replicated server (src/features/roles/database_options.c, src/features/server/rename.c).
 
 CREATE TABLE paxos.database_option (
     number             bigint PRIMARY KEY,

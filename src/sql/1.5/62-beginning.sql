@@ -1,5 +1,5 @@
 -- 62-beginning.sql
---    How a server begins to vote in a further database (src/server/beginning.c).
+--    How a server begins to vote in a further database (src/features/server/beginning.c).
 
 CREATE FUNCTION paxos.first_configuration(number bigint, node int, former int, OUT cluster uuid, OUT slot bigint, OUT configuration bytea)
     LANGUAGE C VOLATILE STRICT AS 'MODULE_PATHNAME', 'paxos_sql_first_configuration';

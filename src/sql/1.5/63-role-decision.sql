@@ -1,5 +1,5 @@
 -- 63-role-decision.sql
---    Transactions of further databases that change roles and other things (src/roles/mixed.c).
+--    Transactions of further databases that change roles and other things (src/features/roles/mixed.c).
 
 CREATE TABLE paxos.role_decision (
     id        bigint PRIMARY KEY,

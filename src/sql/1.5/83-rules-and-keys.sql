@@ -1,5 +1,5 @@
 -- 83-rules-and-keys.sql
---    What paxosctl needs to set and compare the rules of pg_hba.conf, and to replace the certificate authority (src/config).
+--    What paxosctl needs to set and compare the rules of pg_hba.conf, and to replace the certificate authority (src/features/config).
 
 CREATE FUNCTION paxos.failed_settings() RETURNS SETOF text
 LANGUAGE C VOLATILE ROWS 1 AS 'MODULE_PATHNAME', 'paxos_sql_failed_settings';

@@ -1,4 +1,4 @@
-# An operator can end a command that never ends, or that ends the apply worker or the server (src/session/running_command.c).
+# An operator can end a command that never ends, or that ends the apply worker or the server (src/log/session/running_command.c).
 use strict;
 use warnings;
 use PaxosCluster;

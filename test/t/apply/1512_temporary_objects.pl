@@ -1,4 +1,4 @@
-# No temporary object stops its node for longer than paxos.lag_timeout (src/learner/temporary.c).
+# No temporary object stops its node for longer than paxos.lag_timeout (src/workers/learner/temporary.c).
 # With paxos.row_locks = local, an object can get a temporary user while DDL on it is open.
 use strict;
 use warnings;

@@ -1,4 +1,4 @@
-# A row that a BRIN index takes on its origin stops no other node, whatever the summaries are (src/indexes/brin_summary.c).
+# A row that a BRIN index takes on its origin stops no other node, whatever the summaries are (src/features/indexes/brin_summary.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A node whose tables are not in memory has many reads under way at once (src/prefetch).
+# A node whose tables are not in memory has many reads under way at once (src/features/prefetch).
 #
 # Fails without each of these:
 #	the look over the log, and that over a set (prefetch/learner.c)

@@ -101,7 +101,7 @@ $n[0]->sql('ALTER TABLE t ADD COLUMN e float8 DEFAULT exp(19.233411980106663::fl
 is($c->same_everywhere('SELECT e = y FROM t', 'the default of a new column'), 't', 'as where it was issued');
 is($n[0]->sql("SELECT pg_get_expr(adbin, adrelid) ~ 'exp' FROM pg_attrdef WHERE adrelid = 't'::regclass"), 't', 'and stays an expression');
 
-# New zone files come with the next start of node 2, where Kyiv keeps Tokyo's time (src/tables/time_zones.c).
+# New zone files come with the next start of node 2, where Kyiv keeps Tokyo's time (src/formats/tables/time_zones.c).
 my $visits = "SET enable_seqscan = off; SELECT count(*) FROM visit WHERE date_trunc('day', timezone('Europe/Kyiv', at)) = '2026-01-10'";
 $n[1]->sql("CREATE TABLE visit (at timestamptz, hour int GENERATED ALWAYS AS (extract(hour FROM timezone('Europe/Kyiv', at))) STORED)");
 $n[1]->sql("INSERT INTO visit SELECT timestamptz '2026-01-10 12:00Z' FROM generate_series(1, 10) UNION ALL SELECT '2026-01-09 18:00Z' FROM generate_series(1, 5)");

@@ -1,5 +1,5 @@
 # Conditions of functions that nodes would decide differently, because one of them has another
-# library for text: the session decides, and every node heeds it (src/keyed/known.c).
+# library for text: the session decides, and every node heeds it (src/features/keyed/known.c).
 #
 # Fails without each of these:
 #	what libraries decide is decided by the session (paxos_known_look)

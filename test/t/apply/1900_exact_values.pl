@@ -1,4 +1,4 @@
-# xml and tsquery values are stored as they are, although their own text omits something (src/values/exact_text.c).
+# xml and tsquery values are stored as they are, although their own text omits something (src/formats/values/exact_text.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A key that a GiST or SP-GiST index could not combine with others is rejected on its origin (src/indexes/spatial_key.c).
+# A key that a GiST or SP-GiST index could not combine with others is rejected on its origin (src/features/indexes/spatial_key.c).
 use strict;
 use warnings;
 use PaxosCluster;

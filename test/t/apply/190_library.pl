@@ -1,6 +1,6 @@
 # A rolling upgrade of the operating system, with a C library that orders text otherwise: the
 # upgraded node says so and serves nobody.  It applies what does not depend on that order, and the rest
-# when its indexes have been rebuilt (src/tables/library.c).  Another definition of a locale
+# when its indexes have been rebuilt (src/formats/tables/library.c).  Another definition of a locale
 # stands for the new library, and a version written down by hand for that of the old one.
 # Rows that differ for whatever reason are found and repaired in 052_divergence.pl.
 use strict;

@@ -1,4 +1,4 @@
-# A node of a replicated database whose rows differ serves nobody, until it is repaired (src/drain/admission.c).
+# A node of a replicated database whose rows differ serves nobody, until it is repaired (src/features/drain/admission.c).
 use strict;
 use warnings;
 use PaxosCluster;

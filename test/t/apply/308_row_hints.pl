@@ -1,5 +1,5 @@
 # A learner finds a row that it has changed before without the index, and is never misled by that
-# (src/apply/row_hint.c).
+# (src/commit/apply/row_hint.c).
 #
 # Fails without each of these there: the hint that is left, the pruning, has_block(), found_has_key(), and SnapshotSelf.
 use strict;

@@ -1,5 +1,5 @@
 # A row that keeps an index from being built is deleted, and the index is created.  That must succeed
-# on every node, including one where an old snapshot can still see the row (src/indexes/build.c).
+# on every node, including one where an old snapshot can still see the row (src/features/indexes/build.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A short command cannot keep the apply worker busy (src/keyed/cost_limit.c).
+# A short command cannot keep the apply worker busy (src/features/keyed/cost_limit.c).
 use strict;
 use warnings;
 use PaxosCluster;

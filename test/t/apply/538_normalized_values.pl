@@ -1,4 +1,4 @@
-# The text of some values omits what a function can see.  The origin stores them as the other nodes do (src/tables/normalize.c).
+# The text of some values omits what a function can see.  The origin stores them as the other nodes do (src/formats/tables/normalize.c).
 use strict;
 use warnings;
 use PaxosCluster;

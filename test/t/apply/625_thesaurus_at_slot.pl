@@ -1,5 +1,5 @@
 # A thesaurus that does not fit its subdictionary is reported as an error in a file (F0000).  If that happens on all
-# nodes, the command fails, and is not waited out (src/learner/failure.c).
+# nodes, the command fails, and is not waited out (src/workers/learner/failure.c).
 use strict;
 use warnings;
 use PaxosCluster;

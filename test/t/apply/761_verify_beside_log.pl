@@ -1,5 +1,5 @@
 # paxos_verify() reads tables beside the log: writes go on, all nodes read the same state, and a
-# cancel ends the readers (src/admin/verify_reader.c).
+# cancel ends the readers (src/entry/admin/verify_reader.c).
 #
 # Fails without own_report() ("raises the alarm").
 use strict;

@@ -1,4 +1,4 @@
-# A row that one node has stored fits on all others, however that node has compressed it (src/indexes/entry.c).
+# A row that one node has stored fits on all others, however that node has compressed it (src/features/indexes/entry.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# Every node moves its interleaved sequences past the numbers that it applies (src/sequences/follow.c).
+# Every node moves its interleaved sequences past the numbers that it applies (src/features/sequences/follow.c).
 use strict;
 use warnings;
 use PaxosCluster;

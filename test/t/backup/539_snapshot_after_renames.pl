@@ -1,6 +1,6 @@
 # A member loads a snapshot in which names have passed to other objects, or objects have ceased to depend on tables.
 #
-# Fails without free_old_name() in src/snapshot/objects.c, or names_change or can_meet_old_tables() in snapshot/compare.c.
+# Fails without free_old_name() in src/features/snapshot/objects.c, or names_change or can_meet_old_tables() in snapshot/compare.c.
 use strict;
 use warnings;
 use PaxosCluster;

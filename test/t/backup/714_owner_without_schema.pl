@@ -1,5 +1,5 @@
 # A superuser can alter a table whose owner has no privileges on the schema.  Every restore does that, because a dump grants
-# privileges last (src/privileges/owner_privileges.c).
+# privileges last (src/features/privileges/owner_privileges.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A logical slot gives what it would give on one server, whichever node has made the changes (src/writeset/in_order.c).
+# A logical slot gives what it would give on one server, whichever node has made the changes (src/commit/writeset/in_order.c).
 # Only node 3 has wal_level = logical.  Another of its databases stands for the one server.
 use strict;
 use warnings;
@@ -174,7 +174,7 @@ for my $table (qw(parent child outbox bag place low high))
 	is($n1->sql("SELECT bool_and(agrees) FROM paxos_verify('$table')"), 't', "the nodes agree on $table");
 }
 
-# ---- a snapshot (src/logical/slots.c) ----
+# ---- a snapshot (src/features/logical/slots.c) ----
 
 $n3->sql('CREATE PUBLICATION everything FOR TABLE outbox');
 $n3->sql(q{SELECT FROM pg_create_logical_replication_slot('active', 'pgoutput')});

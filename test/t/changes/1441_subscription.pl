@@ -1,4 +1,4 @@
-# A subscription fills consensus tables, and each transaction arrives once on all nodes (src/logical/subscriber.c).
+# A subscription fills consensus tables, and each transaction arrives once on all nodes (src/features/logical/subscriber.c).
 # Most tables have no unique index, so that a transaction which is applied twice shows.
 use strict;
 use warnings;

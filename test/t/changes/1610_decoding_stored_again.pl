@@ -1,5 +1,5 @@
-# The slots of all nodes get what one server's slot gets, where nodes store rows again (src/ddl/origin/rewrite.c) or for their own
-# purposes (src/logical/unpublished.c).
+# The slots of all nodes get what one server's slot gets, where nodes store rows again (src/features/ddl/origin/rewrite.c) or for their own
+# purposes (src/features/logical/unpublished.c).
 use strict;
 use warnings;
 use PaxosCluster;
@@ -151,7 +151,7 @@ $plain->sql('DROP SUBSCRIPTION mirror', %mirror);
 is($n2->sql(q{SELECT count(*) FROM pg_logical_slot_get_binary_changes('settings', NULL, NULL, 'proto_version', '1', 'publication_names', 'settings') WHERE data LIKE 'I%size%'}),
 	1, 'a publication that names paxos.kv has its changes');
 
-# ---- UNLOGGED (src/ddl/origin/unlogged.c) ----
+# ---- UNLOGGED (src/features/ddl/origin/unlogged.c) ----
 
 $n1->sql(<<'SQL');
 CREATE UNLOGGED TABLE staging (n int);

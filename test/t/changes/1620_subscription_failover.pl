@@ -1,4 +1,4 @@
-# Another node continues a subscription, and each transaction of the publisher arrives once (src/logical/holder.c).
+# Another node continues a subscription, and each transaction of the publisher arrives once (src/features/logical/holder.c).
 # The table has no key, so a transaction that is applied twice shows.  PAXOS_ROUNDS is the number of faults.
 use strict;
 use warnings;

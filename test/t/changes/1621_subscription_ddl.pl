@@ -1,4 +1,4 @@
-# Any node lists, alters and drops a subscription, and its initial copies and defaults belong to the cluster (src/logical).
+# Any node lists, alters and drops a subscription, and its initial copies and defaults belong to the cluster (src/features/logical).
 use strict;
 use warnings;
 use PaxosCluster;

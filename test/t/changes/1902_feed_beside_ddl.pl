@@ -1,4 +1,4 @@
-# A change feed lists the rows of a transaction that also runs DDL, alike on its origin and elsewhere (src/feed/capture.c).
+# A change feed lists the rows of a transaction that also runs DDL, alike on its origin and elsewhere (src/features/feed/capture.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A logical slot cannot get the name of another member's, whose rows it would skip (src/logical/slot_names.c).
+# A logical slot cannot get the name of another member's, whose rows it would skip (src/features/logical/slot_names.c).
 use strict;
 use warnings;
 use PaxosCluster;

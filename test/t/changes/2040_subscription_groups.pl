@@ -1,4 +1,4 @@
-# Transactions of a publisher that have already arrived share a log entry (src/logical/group_commit.c).
+# Transactions of a publisher that have already arrived share a log entry (src/features/logical/group_commit.c).
 # "event" has no key, so a transaction that is applied twice shows.
 use strict;
 use warnings;

@@ -1,4 +1,4 @@
-# Only changes that a subscription holds count toward paxos.change_hold_size (src/feed/trim.c).
+# Only changes that a subscription holds count toward paxos.change_hold_size (src/features/feed/trim.c).
 use strict;
 use warnings;
 use PaxosCluster;

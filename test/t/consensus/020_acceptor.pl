@@ -2,7 +2,7 @@
 # and sessions of this test play the proposers 2 and 3.  What is guarded:
 # durable before the answer, one stream, the lease and its end, publication
 # after the flush, the lock, and that nothing malformed changes anything
-# (protocol.md sections 2 to 4; src/acceptor/procedures.c).
+# (protocol.md sections 2 to 4; src/log/acceptor/procedures.c).
 use strict;
 use warnings;
 use PaxosCluster;
@@ -53,7 +53,7 @@ sub accept_sql
 		$o{chosen} // $w, $o{lease_us} // 0, $o{readable} ? 'true' : 'false');
 }
 
-# The same as one argument (src/acceptor/accept_message.c); the message, in hexadecimal.
+# The same as one argument (src/log/acceptor/accept_message.c); the message, in hexadecimal.
 sub accept_message
 {
 	my ($sender, $round, $stream, $first, %o) = @_;

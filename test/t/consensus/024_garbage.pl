@@ -3,7 +3,7 @@
 # meets one, or an argument, that it has not been told of.  Each argument in turn
 # is made wrong; then many at once, at random from a seed.  Guarded: an error
 # each, with an SQLSTATE that says what is wrong and never XX000; no backend ends;
-# nothing has changed; the cluster works on (protocol.md; src/acceptor/procedures.c,
+# nothing has changed; the cluster works on (protocol.md; src/log/acceptor/procedures.c,
 # "arguments").
 use strict;
 use warnings;

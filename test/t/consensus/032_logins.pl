@@ -1,4 +1,4 @@
-# Connecting to another node holds nothing up (src/net/login.c): a name whose first address
+# Connecting to another node holds nothing up (src/log/net/login.c): a name whose first address
 # drops packets, and a password whose hash takes seconds to compute.
 use strict;
 use warnings;

@@ -1,4 +1,4 @@
-# Logins that take longer than paxos.connect_timeout keep no node out (src/net/login.c, src/net/connection.c).
+# Logins that take longer than paxos.connect_timeout keep no node out (src/log/net/login.c, src/log/net/connection.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# Accepts and Forwards are answered without a portal, and the caller cannot tell (src/acceptor/direct_call.c).
+# Accepts and Forwards are answered without a portal, and the caller cannot tell (src/log/acceptor/direct_call.c).
 #
 # PostgreSQL counts the calls that it makes itself.  It gets one every second, so a slow machine may need several tries.
 #

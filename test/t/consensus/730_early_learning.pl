@@ -1,4 +1,4 @@
-# Early learning (protocol.md section 4.1; src/core/px_early.c, src/acceptor/vote.c): a write on a distant
+# Early learning (protocol.md section 4.1; src/core/px_early.c, src/log/acceptor/vote.c): a write on a distant
 # follower takes one round trip, and reads anywhere see it although the leader does not know yet that it
 # is chosen.
 #
@@ -68,7 +68,7 @@ my $read = "SET paxos.read_consistency = linearizable; SELECT v FROM t WHERE k =
 # ---- three voters ----------------------------------------------------------------------------------------
 my ($c, $leader, $origin, $third) = start(nodes => 3);
 
-# A session keeps its connections for checking DDL (src/ddl/origin/check_connection.c), but does not rely on them.
+# A session keeps its connections for checking DDL (src/features/ddl/origin/check_connection.c), but does not rely on them.
 my $migration = $origin->session;
 $migration->query('CREATE SCHEMA only_here; CREATE TABLE checked (k int PRIMARY KEY) USING paxos');
 $_->sql("SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity WHERE application_name = 'paxos_ext check'") for $leader, $third;

@@ -1,6 +1,6 @@
 # An acceptor can fetch a chosen slot without having promised the ballot that chose it.  After a crash it
 # has forgotten its watermark, and still takes Accepts of the deposed leader, with another value for that
-# slot.  It must acknowledge them, and keep what is chosen (put() in src/acceptor/log.c).
+# slot.  It must acknowledge them, and keep what is chosen (put() in src/log/acceptor/log.c).
 #
 # The other nodes are down, and a session plays the deposed leader.  The fetched entries are inserted by hand.
 use strict;

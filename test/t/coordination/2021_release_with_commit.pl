@@ -1,4 +1,4 @@
-# A transaction's write set releases its advisory locks (src/leases/release_in_set.c).
+# A transaction's write set releases its advisory locks (src/features/leases/release_in_set.c).
 #
 # Fails without each of these:
 #	the set deletes the places ("an entry for each lock"), and wakes the next holder (paxos_locks_freed_by_set) ("woken")

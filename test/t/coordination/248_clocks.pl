@@ -1,7 +1,7 @@
 # Wall clocks leap by a year, forwards and back, on all nodes: a job that takes five times the time to live
 # keeps its lock as long as its client calls, and no longer.
 #
-# Fails without: times that are differences of CLOCK_BOOTTIME (paxos_now_us()) in src/leases.
+# Fails without: times that are differences of CLOCK_BOOTTIME (paxos_now_us()) in src/features/leases.
 # Takes long.
 use strict;
 use warnings;

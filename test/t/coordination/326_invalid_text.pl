@@ -1,5 +1,5 @@
 # A cast from "char" can produce text that is not valid in the database's encoding.  It is rejected before it reaches the log
-# (src/leases/lock.c, src/leases/session.c, src/notify/capture.c).
+# (src/features/leases/lock.c, src/features/leases/session.c, src/features/notify/capture.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A call in a trigger is rolled back with the trigger's statement (src/keyed/call.c, src/leases/sweeper.c).
+# A call in a trigger is rolled back with the trigger's statement (src/features/keyed/call.c, src/features/leases/sweeper.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# Large writes and DDL that involve leases do not conflict with the transactions of other leases (src/writeset/lease_keys.c).
+# Large writes and DDL that involve leases do not conflict with the transactions of other leases (src/commit/writeset/lease_keys.c).
 # With paxos.row_locks = local, under which transactions of different nodes conflict instead of waiting.
 use strict;
 use warnings;

@@ -1,4 +1,4 @@
-# The keeper ends a connection's lease if paxos_session_close() is canceled before its command is sent (src/leases/session.c).
+# The keeper ends a connection's lease if paxos_session_close() is canceled before its command is sent (src/features/leases/session.c).
 use strict;
 use warnings;
 use PaxosCluster;

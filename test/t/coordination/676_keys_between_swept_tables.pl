@@ -1,4 +1,4 @@
-# Foreign keys between the tables that refer to a lease are checked when all have been swept (src/leases/sweeper.c).
+# Foreign keys between the tables that refer to a lease are checked when all have been swept (src/features/leases/sweeper.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # Leases and advisory locks are renewed while the learner of their node is busy with one slot, but
-# not beyond their end in the log (src/leases/renew_ahead.c).
+# not beyond their end in the log (src/features/leases/renew_ahead.c).
 #
 # Fails without is_named() for paxos_scan_vouch() ("a session that has ended in the log").
 use strict;

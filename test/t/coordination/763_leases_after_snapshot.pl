@@ -1,6 +1,6 @@
 # A snapshot raises the chosen watermark before the learner publishes that it has applied those slots.  The
 # log may have entries in between that were never chosen, so they must not be searched for heartbeats
-# (src/leases/renew_ahead.c).
+# (src/features/leases/renew_ahead.c).
 #
 # This node has no entries there at all, which the notifier would report if it looked.
 use strict;

@@ -1,4 +1,4 @@
-# Extensions in a replicated database: their scripts, tables and members, on all nodes and on those that load a snapshot (src/extensions).
+# Extensions in a replicated database: their scripts, tables and members, on all nodes and on those that load a snapshot (src/features/extensions).
 #
 # Fails without each of these:
 #	the origin's rows replace those of the other nodes' scripts (paxos_extension_adopt_table) ("the script's rows")

@@ -1,4 +1,4 @@
-# What concurrent statements leave of an index is gone when they return, or can be dropped (src/indexes/concurrently.c).
+# What concurrent statements leave of an index is gone when they return, or can be dropped (src/features/indexes/concurrently.c).
 use strict;
 use warnings;
 use PaxosCluster;

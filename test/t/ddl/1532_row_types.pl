@@ -1,4 +1,4 @@
-# A column can have the row type of another table (src/ddl/catalog/row_type.c).
+# A column can have the row type of another table (src/features/ddl/catalog/row_type.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# src/ddl/catalog/kinds.c classifies every kind of statement, subcommand, constraint and relation that the server's
+# src/features/ddl/catalog/kinds.c classifies every kind of statement, subcommand, constraint and relation that the server's
 # headers have.  Definitions of an unknown kind are rejected.
 use strict;
 use warnings;
@@ -30,7 +30,7 @@ sub letters
 	return %letter;
 }
 
-my %classified = map { $_ => 1 } PaxosCluster::Node::slurp("$ENV{PAXOS_TOP}/src/ddl/catalog/kinds.c") =~ /^\s*case (\w+):/mg;
+my %classified = map { $_ => 1 } PaxosCluster::Node::slurp("$ENV{PAXOS_TOP}/src/features/ddl/catalog/kinds.c") =~ /^\s*case (\w+):/mg;
 my %kinds = (
 	statements => [ map { "T_$_" } (header('nodes/parsenodes') . header('nodes/plannodes')) =~ /^typedef struct (\w+Stmt)$/mg ],
 	subcommands => [ values_of_enum('AlterTableType') ],

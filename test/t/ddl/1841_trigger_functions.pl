@@ -1,5 +1,5 @@
 # CREATE TRIGGER on a consensus table makes its function a replicated object.
-# Guards need_function() in src/ddl/origin/trigger.c, and paxos_object_adopt_function() in src/ddl/origin/object.c.
+# Guards need_function() in src/features/ddl/origin/trigger.c, and paxos_object_adopt_function() in src/features/ddl/origin/object.c.
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# After ALTER COLUMN TYPE, constraints, indexes and statistics call what the search path finds (src/ddl/origin/rebound.c).
+# After ALTER COLUMN TYPE, constraints, indexes and statistics call what the search path finds (src/features/ddl/origin/rebound.c).
 use strict;
 use warnings;
 use PaxosPlain;

@@ -1,4 +1,4 @@
-# In a replicated database, a statement is replicated or fails, unless its session has asked for one node (src/replicated/one_node.c).
+# In a replicated database, a statement is replicated or fails, unless its session has asked for one node (src/log/replicated/one_node.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # The catalog work of DDL does not grow with the partitions and views that exist already
-# (src/ddl/apply/alter.c, src/ddl/catalog/object_order.c).
+# (src/features/ddl/apply/alter.c, src/features/ddl/catalog/object_order.c).
 use strict;
 use warnings;
 use PaxosCluster;

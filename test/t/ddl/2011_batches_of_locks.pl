@@ -1,4 +1,4 @@
-# A statement requests its locks in batches, and queues only for one at a time (src/table_locks/table_lock.c).
+# A statement requests its locks in batches, and queues only for one at a time (src/features/table_locks/table_lock.c).
 use strict;
 use warnings;
 use PaxosCluster;

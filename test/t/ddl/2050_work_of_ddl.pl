@@ -1,5 +1,5 @@
-# Work that DDL avoids: looking at all replicated objects (src/ddl/apply/dropped.c), trying a new object twice in a
-# transaction (src/ddl/origin/object.c), and waiting for members that have caught up (src/ddl/origin/members.c).
+# Work that DDL avoids: looking at all replicated objects (src/features/ddl/apply/dropped.c), trying a new object twice in a
+# transaction (src/features/ddl/origin/object.c), and waiting for members that have caught up (src/features/ddl/origin/members.c).
 use strict;
 use warnings;
 use PaxosCluster;
@@ -62,7 +62,7 @@ is($c->same_everywhere($listed, 'it goes with its column'), 1, 'and is forgotten
 $node->sql('BEGIN; DROP TABLE account; COMMIT');
 is($c->same_everywhere($listed, 'a rule goes with its table'), 0, 'and is forgotten');
 
-# The learner overrides the storage of that column in its relation cache (src/replicated/window.c).
+# The learner overrides the storage of that column in its relation cache (src/log/replicated/window.c).
 $node->sql('INSERT INTO used SELECT generate_series(1, 3000)');
 $other->poll_sql('SELECT max(length(keys)) > 30000 FROM paxos.window');
 is($other->sql('SELECT count(pg_column_compression(keys)) FROM paxos.window'), 0, 'the keys of a write set are stored without compression');

@@ -1,5 +1,5 @@
 # DDL in a REPEATABLE READ transaction sees the rows that were committed after its snapshot, as other nodes do
-# (src/indexes/build.c).
+# (src/features/indexes/build.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -10,20 +10,20 @@ my ($n1, $n2) = $c->nodes;
 my %app = (user => 'app');
 $_->sql('CREATE ROLE app LOGIN; CREATE ROLE reader; GRANT CREATE ON SCHEMA public TO app') for $c->nodes;
 
-# ---- A sequence that is older than the default privileges (src/privileges/kept_privileges.c)
+# ---- A sequence that is older than the default privileges (src/features/privileges/kept_privileges.c)
 $n1->sql($_, %app) for 'CREATE TABLE t (id int PRIMARY KEY) USING paxos', 'CREATE SEQUENCE s';
 $_->sql('ALTER DEFAULT PRIVILEGES FOR ROLE app GRANT SELECT ON SEQUENCES TO reader') for $c->nodes;
 $n1->sql('ALTER SEQUENCE s OWNED BY t.id', %app);
 is($_->sql_after_barrier(q{SELECT has_sequence_privilege('app', 's', 'USAGE')}), 't', 'the owner keeps its privileges') for $c->nodes;
 $_->sql('ALTER DEFAULT PRIVILEGES FOR ROLE app REVOKE SELECT ON SEQUENCES FROM reader') for $c->nodes;
 
-# ---- DDL that does not reach a child (src/apply/limits.c)
+# ---- DDL that does not reach a child (src/commit/apply/limits.c)
 $n1->sql($_)
   for 'CREATE TABLE parent (x text) USING paxos', 'CREATE TABLE child () INHERITS (parent) USING paxos', q{INSERT INTO child VALUES (repeat('[', 5000))};
 is($n1->try($_)->{err}, '', $_) for 'CREATE INDEX ON parent ((x::jsonb))', 'ALTER TABLE parent ADD CHECK (parent IS NOT NULL) NO INHERIT';
 $n1->fails('ALTER TABLE parent ADD CHECK (x::jsonb IS NOT NULL)', '23514', qr/nested too deeply/, 'a constraint that the child inherits');
 
-# ---- Row triggers that would remain on partitions (src/ddl/origin/trigger.c)
+# ---- Row triggers that would remain on partitions (src/features/ddl/origin/trigger.c)
 my $partitioned = <<'SQL';
 CREATE TABLE whole (id int PRIMARY KEY) PARTITION BY LIST (id);
 CREATE TABLE part PARTITION OF whole DEFAULT;
@@ -35,7 +35,7 @@ like($n1->sql('SELECT * FROM paxos_conversion_obstacles()'), qr/trigger q on tab
 $n1->sql("DROP TABLE whole; SET default_table_access_method = paxos; $partitioned");
 $n1->fails($replace, '0A000', qr/with a statement trigger/, '... and cannot arise on a consensus table');
 
-# ---- A user's cast within || (src/tables/origin_only.c)
+# ---- A user's cast within || (src/formats/tables/origin_only.c)
 $n1->sql(<<'SQL', %app);
 CREATE TYPE e AS ENUM ('a');
 CREATE FUNCTION shown(e) RETURNS text IMMUTABLE STRICT LANGUAGE plpgsql AS $$BEGIN RETURN 'x'; END$$;
@@ -55,7 +55,7 @@ $n1->fails('CREATE OR REPLACE FUNCTION shown(e) RETURNS text IMMUTABLE STRICT RE
 PaxosSchema::join_anew($c, $n2);
 is($n2->sql('SELECT w FROM g'), 'x', '... so a node can join');
 
-# ---- Operators in generated columns (src/ddl/bindings/loadable.c)
+# ---- Operators in generated columns (src/features/ddl/bindings/loadable.c)
 $n1->sql(<<'SQL', %app);
 CREATE FUNCTION same(int, int) RETURNS bool IMMUTABLE STRICT LANGUAGE plpgsql AS $$BEGIN RETURN true; END$$;
 CREATE FUNCTION other(int, int) RETURNS bool LANGUAGE plpgsql AS $$BEGIN RETURN false; END$$;
@@ -67,7 +67,7 @@ $n1->fails($_, '0A000', qr/would invalidate/, $_, %app) for 'ALTER FUNCTION same
 $n1->sql("ALTER FUNCTION other IMMUTABLE; $negator", %app);
 $n1->fails('ALTER FUNCTION other VOLATILE', '0A000', qr/would invalidate/, 'the function of the negator', %app);
 
-# ---- The collations of a row comparison (src/tables/stored_tree.c)
+# ---- The collations of a row comparison (src/formats/tables/stored_tree.c)
 SKIP:
 {
 	skip 'no ICU', 1 if !PaxosCluster::has_icu();
@@ -81,7 +81,7 @@ SQL
 	is($n1->sql(q{SELECT relfilenode <> oid FROM pg_class WHERE relname = 'later_words'}), 't', 'an index with a row comparison is rebuilt');
 }
 
-# ---- Types that 2^36 ways lead to (src/tables/library.c, src/tables/origin_only.c)
+# ---- Types that 2^36 ways lead to (src/formats/tables/library.c, src/formats/tables/origin_only.c)
 $n1->sql('CREATE DOMAIN d0 AS int CONSTRAINT mutable CHECK (now() IS NOT NULL)');
 $n1->sql(sprintf 'CREATE DOMAIN d%d AS int CHECK (NULL::d%d[] IS NULL AND NULL::d%2$d[] IS NULL)', $_ + 1, $_) for 0 .. 35;
 $n1->sql('CREATE TABLE checked (id int PRIMARY KEY, v d36); ALTER DOMAIN d0 DROP CONSTRAINT mutable');

@@ -1,4 +1,4 @@
-# DDL whose objects are not all in one schema, or of one owner (src/ddl/origin/cascade.c, src/extensions/create.c, src/ddl/origin/alter_clauses.c).
+# DDL whose objects are not all in one schema, or of one owner (src/features/ddl/origin/cascade.c, src/features/extensions/create.c, src/features/ddl/origin/alter_clauses.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # Local DDL that runs while a table or the database is converted takes effect on all nodes or on none
-# (src/convert/conversion_lock.c, src/convert/become.c).
+# (src/features/convert/conversion_lock.c, src/features/convert/become.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # Mistakes with the names of constraints get PostgreSQL's error on the origin, without a vote on a failed command and without
-# being retried (src/ddl/origin/rename.c, src/ddl/origin/alter.c, src/ddl/origin/retry.c).
+# being retried (src/features/ddl/origin/rename.c, src/features/ddl/origin/alter.c, src/features/ddl/origin/retry.c).
 use strict;
 use warnings;
 use PaxosCluster;

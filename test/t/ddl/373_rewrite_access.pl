@@ -1,4 +1,4 @@
-# While ALTER TABLE stores the rows of a table again, no query sees a part of them (src/ddl/origin/rewrite.c).
+# While ALTER TABLE stores the rows of a table again, no query sees a part of them (src/features/ddl/origin/rewrite.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# SEQUENCE NAME specifies the name of the sequence of a new identity column (src/sequences/identity_name.c).
+# SEQUENCE NAME specifies the name of the sequence of a new identity column (src/features/sequences/identity_name.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# The text of a stored query must refer to the same columns as its tree (src/ddl/deparse/round_trip.c, src/ddl/bindings/references.c).
+# The text of a stored query must refer to the same columns as its tree (src/features/ddl/deparse/round_trip.c, src/features/ddl/bindings/references.c).
 use strict;
 use warnings;
 use PaxosCluster;

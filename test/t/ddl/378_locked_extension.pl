@@ -1,4 +1,4 @@
-# A snapshot is retried if a lock keeps it from creating an extension (src/extensions/snapshot.c).
+# A snapshot is retried if a lock keeps it from creating an extension (src/features/extensions/snapshot.c).
 use strict;
 use warnings;
 use PaxosCluster;

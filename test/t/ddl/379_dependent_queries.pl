@@ -1,4 +1,4 @@
-# Only the origin judges the queries that depend on an altered table, and it misses none (src/ddl/bindings/loadable.c).
+# Only the origin judges the queries that depend on an altered table, and it misses none (src/features/ddl/bindings/loadable.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# SET ACCESS METHOD of a table whose ids are all below the minimum of their interleaved sequence (src/convert/become.c, src/ddl/apply/definition.c).
+# SET ACCESS METHOD of a table whose ids are all below the minimum of their interleaved sequence (src/features/convert/become.c, src/features/ddl/apply/definition.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# An interleaved sequence has the same step on all nodes, whatever its INCREMENT (src/sequences/catalog.c).
+# An interleaved sequence has the same step on all nodes, whatever its INCREMENT (src/features/sequences/catalog.c).
 use strict;
 use warnings;
 use List::Util qw(uniq);

@@ -1,4 +1,4 @@
-# ALTER TABLE adds a foreign key together with something that only the origin evaluates (src/ddl/apply/alter.c, src/ddl/origin/retry.c).
+# ALTER TABLE adds a foreign key together with something that only the origin evaluates (src/features/ddl/apply/alter.c, src/features/ddl/origin/retry.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A partitioned table that becomes a consensus table does not lose a part of a default (src/ddl/origin/partition.c).
+# A partitioned table that becomes a consensus table does not lose a part of a default (src/features/ddl/origin/partition.c).
 use strict;
 use warnings;
 use PaxosCluster;

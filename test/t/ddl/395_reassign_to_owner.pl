@@ -1,4 +1,4 @@
-# REASSIGN OWNED can list the new owner among the old ones (src/roles/owned.c).
+# REASSIGN OWNED can list the new owner among the old ones (src/features/roles/owned.c).
 use strict;
 use warnings;
 use PaxosCluster;

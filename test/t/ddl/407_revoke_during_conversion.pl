@@ -1,5 +1,5 @@
 # DROP OWNED and extension scripts do not revoke privileges locally on a table that is converted concurrently
-# (src/ddl/origin/local_alter.c).
+# (src/features/ddl/origin/local_alter.c).
 use strict;
 use warnings;
 use File::Temp qw(tempdir);

@@ -1,4 +1,4 @@
-# The advance check looks for a cast even if the nodes' role has no USAGE on the schema of its type (src/ddl/origin/members.c).
+# The advance check looks for a cast even if the nodes' role has no USAGE on the schema of its type (src/features/ddl/origin/members.c).
 use strict;
 use warnings;
 use PaxosCluster;

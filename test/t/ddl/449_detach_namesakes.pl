@@ -1,4 +1,4 @@
-# A parent and its child can have a foreign key or constraint trigger of the same name (src/ddl/origin/partition.c).
+# A parent and its child can have a foreign key or constraint trigger of the same name (src/features/ddl/origin/partition.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# DDL does not break a stored MERGE, which would keep nodes from joining (src/ddl/bindings/reparse.c).
+# DDL does not break a stored MERGE, which would keep nodes from joining (src/features/ddl/bindings/reparse.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # DDL, TRUNCATE and LOCK TABLE wait for the readers and writers of all
-# nodes, and later ones queue behind them (src/table_locks/table_lock.c).
+# nodes, and later ones queue behind them (src/features/table_locks/table_lock.c).
 use strict;
 use warnings;
 use PaxosCluster;

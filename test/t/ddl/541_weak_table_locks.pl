@@ -1,5 +1,5 @@
-# DDL whose lock mode admits readers or writers in PostgreSQL admits them here (src/table_locks/ddl_locks.c).
-# DDL and writers on all nodes at once get no 40001 (src/writeset/propose.c).
+# DDL whose lock mode admits readers or writers in PostgreSQL admits them here (src/features/table_locks/ddl_locks.c).
+# DDL and writers on all nodes at once get no 40001 (src/commit/writeset/propose.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # A column that was serial before it got an identity owns two sequences.  Statements reach the one that they name
-# (src/sequences/apply.c).
+# (src/features/sequences/apply.c).
 use strict;
 use warnings;
 use PaxosCluster;

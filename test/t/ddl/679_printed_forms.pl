@@ -1,4 +1,4 @@
-# Expressions keep their meaning although PostgreSQL prints them as others (src/ddl/deparse/printable.c).
+# Expressions keep their meaning although PostgreSQL prints them as others (src/features/ddl/deparse/printable.c).
 use strict;
 use warnings;
 use PaxosCluster;

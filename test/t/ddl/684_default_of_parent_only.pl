@@ -1,4 +1,4 @@
-# ALTER TABLE ONLY ... SET DEFAULT nextval() leaves the partitions alone (src/sequences/origin.c).
+# ALTER TABLE ONLY ... SET DEFAULT nextval() leaves the partitions alone (src/features/sequences/origin.c).
 use strict;
 use warnings;
 use PaxosPlain;

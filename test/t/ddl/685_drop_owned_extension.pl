@@ -1,4 +1,4 @@
-# DROP OWNED leaves an extension that the function of an index names (src/roles/owned.c).
+# DROP OWNED leaves an extension that the function of an index names (src/features/roles/owned.c).
 use strict;
 use warnings;
 use PaxosCluster;

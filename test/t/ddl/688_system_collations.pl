@@ -1,4 +1,4 @@
-# Consensus tables can use the collations that initdb creates.  Each node finds them by name (src/ddl/deparse/table_rules.c).
+# Consensus tables can use the collations that initdb creates.  Each node finds them by name (src/features/ddl/deparse/table_rules.c).
 use strict;
 use warnings;
 use PaxosCluster;
@@ -74,7 +74,7 @@ for (
 	$n1->fails($_, '55000', qr/collation "(pg_catalog.)?sv-x-icu" .*does not exist/, "a member lacks it: $_");
 }
 
-# ---- a new library (src/tables/library.c) ----
+# ---- a new library (src/formats/tables/library.c) ----
 
 sub restart_as_upgraded
 {

@@ -1,4 +1,4 @@
-# An index is rebuilt if its function's own name or schema decides what the body means (src/gate/origin.c).
+# An index is rebuilt if its function's own name or schema decides what the body means (src/features/gate/origin.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# DDL can qualify a column with the schema of its table, also where the origin computes the rows (src/ddl/origin/rewrite.c).
+# DDL can qualify a column with the schema of its table, also where the origin computes the rows (src/features/ddl/origin/rewrite.c).
 use strict;
 use warnings;
 use PaxosPlain;

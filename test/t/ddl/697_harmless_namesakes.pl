@@ -1,4 +1,4 @@
-# An index function is not rejected for a name or default that it cannot use (src/gate/overload_trust.c, src/gate/function_names.c).
+# An index function is not rejected for a name or default that it cannot use (src/features/gate/overload_trust.c, src/features/gate/function_names.c).
 use strict;
 use warnings;
 use PaxosCluster;

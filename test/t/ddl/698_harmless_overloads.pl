@@ -1,4 +1,4 @@
-# An overload that cannot capture a call neither fails DDL nor makes it conflict (src/ddl/bindings/unused_overloads.c, src/ddl/bindings/rebuilt_calls.c, src/ddl/bindings/reparse.c).
+# An overload that cannot capture a call neither fails DDL nor makes it conflict (src/features/ddl/bindings/unused_overloads.c, src/features/ddl/bindings/rebuilt_calls.c, src/features/ddl/bindings/reparse.c).
 use strict;
 use warnings;
 use PaxosCluster;

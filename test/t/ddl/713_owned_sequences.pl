@@ -1,5 +1,5 @@
 # OWNED BY, and the sequences of serial columns that other defaults use, in a replicated database
-# (src/tables/owned_sequences.c, src/sequences/owned_apply.c, src/sequences/serial.c).
+# (src/formats/tables/owned_sequences.c, src/features/sequences/owned_apply.c, src/features/sequences/serial.c).
 use strict;
 use warnings;
 use PaxosCluster;

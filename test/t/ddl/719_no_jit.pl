@@ -1,5 +1,5 @@
 # The extension's queries on the catalogs are not compiled.  With a large schema, that would make a conversion take
-# minutes, during which writes wait (src/base/own_objects.c, src/ddl/deparse/query.c).
+# minutes, during which writes wait (src/base/own_objects.c, src/features/ddl/deparse/query.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # The text of IS DISTINCT FROM and similar constructs does not name their operator.  A replicated definition must compare as
-# a local one does (src/ddl/bindings/explicit_operators.c), or be rejected (src/ddl/bindings/reparse.c).
+# a local one does (src/features/ddl/bindings/explicit_operators.c), or be rejected (src/features/ddl/bindings/reparse.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # A statement about a trigger can lose a race with CREATE or DROP TRIGGER.  Its error is the result of the command, so no
-# operator is needed even while a member is down (src/ddl/apply/trigger.c).
+# operator is needed even while a member is down (src/features/ddl/apply/trigger.c).
 use strict;
 use warnings;
 use PaxosCluster;

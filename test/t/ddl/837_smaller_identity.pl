@@ -1,5 +1,5 @@
 # The position and START of a column's sequence differ between nodes, and must not decide the outcome of DDL
-# (src/sequences/catalog.c).  An ordered sequence follows the type of its column.
+# (src/features/sequences/catalog.c).  An ordered sequence follows the type of its column.
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# In a snapshot, a domain does not get the default of the domain below it (src/snapshot/objects.c).
+# In a snapshot, a domain does not get the default of the domain below it (src/features/snapshot/objects.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # A partition of a partition inherits the default of a serial column, and keeps another one on a node that loads a snapshot
-# (src/ddl/origin/partition.c, src/snapshot/send.c).  Snapshots and the copies of trials also keep unusual defaults.
+# (src/features/ddl/origin/partition.c, src/features/snapshot/send.c).  Snapshots and the copies of trials also keep unusual defaults.
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# Event triggers fire for replicated DDL as on one server (src/ddl/origin/events.c), and on every node if they are
+# Event triggers fire for replicated DDL as on one server (src/features/ddl/origin/events.c), and on every node if they are
 # enabled ALWAYS.
 #
 # Fails without each of these:

@@ -1,4 +1,4 @@
-# DDL does not wait for a node that loads a snapshot, and does not make it begin again (src/snapshot/serve.c).
+# DDL does not wait for a node that loads a snapshot, and does not make it begin again (src/features/snapshot/serve.c).
 use strict;
 use warnings;
 use PaxosCluster;

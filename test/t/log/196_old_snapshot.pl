@@ -1,5 +1,5 @@
 # An old snapshot keeps every version of the one row of paxos.replicated; who needs the newest
-# finds it without looking at the others (src/replicated/watermark.c, find_row).
+# finds it without looking at the others (src/log/replicated/watermark.c, find_row).
 use strict;
 use warnings;
 use PaxosCluster;

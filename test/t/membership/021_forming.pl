@@ -1,5 +1,5 @@
 # Forming a cluster: what is checked first, and what an interrupted call leaves
-# for the next one (protocol.md section 7, last paragraph; src/admin/form.c).
+# for the next one (protocol.md section 7, last paragraph; src/entry/admin/form.c).
 use strict;
 use warnings;
 use PaxosCluster;

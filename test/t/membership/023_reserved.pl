@@ -1,5 +1,5 @@
 # Clients that take every connection they can get, superusers among them, do not
-# keep the other nodes out (src/guard/reserve.c).  Guards the numbers there, and
+# keep the other nodes out (src/features/guard/reserve.c).  Guards the numbers there, and
 # who counts as a node.
 use strict;
 use warnings;

@@ -1,7 +1,7 @@
 # Numbers of nodes when many have come and gone: never used twice, beyond the step of
 # interleaved sequences (32) too, and no two members draw the same value from such a sequence.
 # At most 31 members stand against 32 remainders, so one is always left
-# (asserted where it is compiled, src/admin/add_member.c).
+# (asserted where it is compiled, src/entry/admin/add_member.c).
 #
 # Fails without each of these:
 #	numbers whose remainder a member has are left out (new_id) ("numbers whose remainder a member has

@@ -1,4 +1,4 @@
-# Members that a recovery has given up return (src/acceptor/lineage.c, src/proposer/split_brain.c).
+# Members that a recovery has given up return (src/log/acceptor/lineage.c, src/workers/proposer/split_brain.c).
 use strict;
 use warnings;
 use PaxosCluster;

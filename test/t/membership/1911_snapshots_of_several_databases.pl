@@ -1,4 +1,4 @@
-# A server joins with several databases that take long to copy.  No snapshot has to begin again (src/snapshot/progress.c, src/roles/ddl_pause.c).
+# A server joins with several databases that take long to copy.  No snapshot has to begin again (src/features/snapshot/progress.c, src/features/roles/ddl_pause.c).
 use strict;
 use warnings;
 use PaxosCluster;

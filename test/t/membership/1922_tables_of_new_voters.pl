@@ -1,4 +1,4 @@
-# A voter without tables, and a witness, are no copy of a further database (src/server/founding.c, src/server/following.c).
+# A voter without tables, and a witness, are no copy of a further database (src/features/server/founding.c, src/features/server/following.c).
 use strict;
 use warnings;
 use PaxosCluster;

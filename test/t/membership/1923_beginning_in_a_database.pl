@@ -1,4 +1,4 @@
-# A server votes in a new database under its id in the root, before it has the tables, and only once (src/server/beginning.c).
+# A server votes in a new database under its id in the root, before it has the tables, and only once (src/features/server/beginning.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A node that leaves or rejoins ends the transactions that use what it drops, and no others (src/admin/leave.c).
+# A node that leaves or rejoins ends the transactions that use what it drops, and no others (src/entry/admin/leave.c).
 use strict;
 use warnings;
 use PaxosCluster;

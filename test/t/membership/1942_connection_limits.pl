@@ -1,4 +1,4 @@
-# Clients neither see the extension's processes in their database, nor pay for them.  Guards each trick of src/guard/unseen.c.
+# Clients neither see the extension's processes in their database, nor pay for them.  Guards each trick of src/features/guard/unseen.c.
 use strict;
 use warnings;
 use PaxosCluster;

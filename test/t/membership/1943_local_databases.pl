@@ -1,4 +1,4 @@
-# On a replicated server, template1 and other local databases get no objects or privileges by accident (src/server/local.c).
+# On a replicated server, template1 and other local databases get no objects or privileges by accident (src/features/server/local.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A membership change does not fail because the leader promotes a new member meanwhile (src/admin/member_change.c).
+# A membership change does not fail because the leader promotes a new member meanwhile (src/entry/admin/member_change.c).
 use strict;
 use warnings;
 use PaxosCluster;

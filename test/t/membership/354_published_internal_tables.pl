@@ -1,4 +1,4 @@
-# Internal tables that have no replica identity are changed beside a publication of all tables (src/replicated/own_table.c).
+# Internal tables that have no replica identity are changed beside a publication of all tables (src/log/replicated/own_table.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A copy that takes the name of the database has the same OIDs, and an older log (src/acceptor/node.c).
+# A copy that takes the name of the database has the same OIDs, and an older log (src/log/acceptor/node.c).
 use strict;
 use warnings;
 use PaxosCluster;

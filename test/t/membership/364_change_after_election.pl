@@ -1,4 +1,4 @@
-# A new leader does not refuse a change of members because a voter has not answered it yet (src/admin/member_change.c).
+# A new leader does not refuse a change of members because a voter has not answered it yet (src/entry/admin/member_change.c).
 use strict;
 use warnings;
 use PaxosCluster;

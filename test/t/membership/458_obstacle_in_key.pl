@@ -1,4 +1,4 @@
-# A partition key that cannot be replicated is listed like any other obstacle (src/convert/obstacles.c).
+# A partition key that cannot be replicated is listed like any other obstacle (src/features/convert/obstacles.c).
 use strict;
 use warnings;
 use PaxosCluster;

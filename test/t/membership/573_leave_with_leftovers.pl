@@ -1,5 +1,5 @@
 # A node can leave its cluster while a conversion is undecided, and whatever temporary objects other sessions have
-# (src/admin/leave.c).
+# (src/entry/admin/leave.c).
 use strict;
 use warnings;
 use PaxosCluster;

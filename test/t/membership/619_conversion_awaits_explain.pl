@@ -1,4 +1,4 @@
-# The conversion of a database waits for a table that EXPLAIN ANALYZE is creating, as for other DDL (src/hooks/statement.c).
+# The conversion of a database waits for a table that EXPLAIN ANALYZE is creating, as for other DDL (src/entry/hooks/statement.c).
 use strict;
 use warnings;
 use PaxosCluster;

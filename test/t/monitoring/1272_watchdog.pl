@@ -1,4 +1,4 @@
-# The alarm "held up" names what keeps a worker from going on, and ends with its cause (src/session/watchdog.c).
+# The alarm "held up" names what keeps a worker from going on, and ends with its cause (src/log/session/watchdog.c).
 use strict;
 use warnings;
 use PaxosCluster;

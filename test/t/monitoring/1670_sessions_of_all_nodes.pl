@@ -1,4 +1,4 @@
-# paxos.stat_activity, the functions that signal a session of another node, and "paxosctl activity" (src/activity).
+# paxos.stat_activity, the functions that signal a session of another node, and "paxosctl activity" (src/features/activity).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
-# A transaction of another database that has changed only roles reaches all nodes or none (src/roles/other_database.c).
-# PostgreSQL has to finish a commit whose transaction was replaced in a callback (src/roles/undo.c).
+# A transaction of another database that has changed only roles reaches all nodes or none (src/features/roles/other_database.c).
+# PostgreSQL has to finish a commit whose transaction was replaced in a callback (src/features/roles/undo.c).
 use strict;
 use warnings;
 use PaxosCluster;

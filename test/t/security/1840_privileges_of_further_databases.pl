@@ -1,4 +1,4 @@
-# Replicating or creating a database changes no privilege of a user's role.  Guards install() and found() in src/server/further.c.
+# Replicating or creating a database changes no privilege of a user's role.  Guards install() and found() in src/features/server/further.c.
 use strict;
 use warnings;
 use PaxosCluster;

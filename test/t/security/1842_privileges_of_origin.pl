@@ -1,5 +1,5 @@
 # A new table or other object has the origin's privileges on all nodes, whatever their own default privileges are.
-# Guards paxos_privileges_apply() in src/privileges/defaults.c.
+# Guards paxos_privileges_apply() in src/features/privileges/defaults.c.
 use strict;
 use warnings;
 use PaxosCluster;

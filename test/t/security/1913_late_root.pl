@@ -1,4 +1,4 @@
-# A node whose root is late serves nothing from outdated roles or names, in any database (src/roles/further_logs.c, src/drain/admission.c).
+# A node whose root is late serves nothing from outdated roles or names, in any database (src/features/roles/further_logs.c, src/features/drain/admission.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# The password and settings of the bootstrap superuser are replicated, unless the nodes need that password (src/roles/bootstrap.c).
+# The password and settings of the bootstrap superuser are replicated, unless the nodes need that password (src/features/roles/bootstrap.c).
 use strict;
 use warnings;
 use PaxosCluster;

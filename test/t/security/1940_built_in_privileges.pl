@@ -1,4 +1,4 @@
-# The privileges, owners and comments of built-in objects, of our own and of parameters are replicated (src/privileges/built_in.c).
+# The privileges, owners and comments of built-in objects, of our own and of parameters are replicated (src/features/privileges/built_in.c).
 #
 # Fails without each of these:
 #	paxos_replicate_database() sends what was changed before (paxos_built_ins_command) ("before the call")

@@ -1,4 +1,4 @@
-# A role that has been locked out gets nothing from a node that had not applied that at its login (src/roles/login.c).
+# A role that has been locked out gets nothing from a node that had not applied that at its login (src/features/roles/login.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # A new parent, OF type or cast must not change what a stored definition means to a node that joins
-# (src/ddl/bindings/stored_call.c, src/ddl/bindings/loadable.c).
+# (src/features/ddl/bindings/stored_call.c, src/features/ddl/bindings/loadable.c).
 use strict;
 use warnings;
 use PaxosCluster;

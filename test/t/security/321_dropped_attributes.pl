@@ -1,5 +1,5 @@
 # What a dropped attribute or column leaves behind must not make a node that joins differ
-# (src/ddl/deparse/object.c, src/ddl/origin/alter.c).
+# (src/features/ddl/deparse/object.c, src/features/ddl/origin/alter.c).
 use strict;
 use warnings;
 use PaxosCluster;

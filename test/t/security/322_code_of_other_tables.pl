@@ -1,4 +1,4 @@
-# A superuser's DDL runs no code of another table's owner where PostgreSQL runs none (src/ddl/origin/rewrite.c, src/ddl/origin/table.c).
+# A superuser's DDL runs no code of another table's owner where PostgreSQL runs none (src/features/ddl/origin/rewrite.c, src/features/ddl/origin/table.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -34,7 +34,7 @@ sub crashing
 	return '';
 }
 
-# ---- A function that is dropped under a cursor (src/gate/index_function.c)
+# ---- A function that is dropped under a cursor (src/features/gate/index_function.c)
 my $DROPS_FUNCTION = <<'SQL';
 BEGIN;
 CREATE FUNCTION f(int) RETURNS int LANGUAGE sql SECURITY DEFINER AS 'SELECT $1';

@@ -1,4 +1,4 @@
-# A local overload on one node does not decide whether ALTER FUNCTION is retried (src/ddl/bindings/loadable.c).
+# A local overload on one node does not decide whether ALTER FUNCTION is retried (src/features/ddl/bindings/loadable.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# An extension is dropped between the two lookups of paxos_extension_of() (src/tables/extension_member.c).
+# An extension is dropped between the two lookups of paxos_extension_of() (src/formats/tables/extension_member.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# An overload must not capture any name that a definition looks up by the types of its arguments (src/ddl/bindings/call.c).
+# An overload must not capture any name that a definition looks up by the types of its arguments (src/features/ddl/bindings/call.c).
 use strict;
 use warnings;
 use PaxosCluster;
@@ -52,7 +52,7 @@ $n1->fails("CREATE FUNCTION $_ STRICT RETURN 0", '0A000', qr/would mean/, $_, us
   map { "$_ RETURNS int" } 'combine(int, int)', 'undo(int, int)', 'step(int, text)', 'pick(int, date)';
 is($n1->try('CREATE FUNCTION last(date) RETURNS int RETURN 0', user => 'app')->{err}, '', 'an overload that captures nothing');
 
-# ---- Implicit casts that the text of a query does not show (src/ddl/bindings/common_type.c)
+# ---- Implicit casts that the text of a query does not show (src/features/ddl/bindings/common_type.c)
 $n1->sql(<<'SQL');
 CREATE TYPE a AS ENUM ('1');
 CREATE TYPE b AS ENUM ('1');

@@ -1,4 +1,4 @@
-# A node loads no snapshot in which another role's overload has captured a call (src/ddl/bindings/snapshot_calls.c).
+# A node loads no snapshot in which another role's overload has captured a call (src/features/ddl/bindings/snapshot_calls.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # SET ACCESS METHOD reads each value back before it sends it.  The owner of its type can have changed the type by then,
-# and must not get a function executed in that way (src/convert/become.c).
+# and must not get a function executed in that way (src/features/convert/become.c).
 use strict;
 use warnings;
 use PaxosCluster;

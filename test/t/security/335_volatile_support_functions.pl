@@ -1,4 +1,4 @@
-# The functions of an operator class run like those of any index, even if they are not declared IMMUTABLE (src/gate/index_function.c).
+# The functions of an operator class run like those of any index, even if they are not declared IMMUTABLE (src/features/gate/index_function.c).
 use strict;
 use warnings;
 use PaxosCluster;

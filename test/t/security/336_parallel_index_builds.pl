@@ -1,5 +1,5 @@
 # PostgreSQL's parallel workers would not inherit the limits on users' functions, so replicated DDL and snapshots use none
-# (src/base/worker_settings.c), except for a B-tree that calls no such function (src/indexes/parallel_build.c).
+# (src/base/worker_settings.c), except for a B-tree that calls no such function (src/features/indexes/parallel_build.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # Whoever opens a partitioned table evaluates the constant parts of its key.  They must run no user's code with our privileges,
-# and be the same on all nodes (src/tables/origin_only.c, src/gate/user_code.c).
+# and be the same on all nodes (src/formats/tables/origin_only.c, src/features/gate/user_code.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# An index that is being built is not replicated.  IF EXISTS must not let a statement about it pass unchecked (src/indexes/partitioned.c).
+# An index that is being built is not replicated.  IF EXISTS must not let a statement about it pass unchecked (src/features/indexes/partitioned.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# CREATE TABLE IF NOT EXISTS ... INHERITS must not link a table that another role has created after the trial (src/ddl/apply/definition.c).
+# CREATE TABLE IF NOT EXISTS ... INHERITS must not link a table that another role has created after the trial (src/features/ddl/apply/definition.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# With IF EXISTS, a trial that no longer finds its view succeeds.  The statement must not be sent unchecked (src/ddl/origin/object.c).
+# With IF EXISTS, a trial that no longer finds its view succeeds.  The statement must not be sent unchecked (src/features/ddl/origin/object.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # An event trigger that uses an unqualified name can reach a function of the issuing role.  That must not run with our
-# settings (src/gate/user_code.c).
+# settings (src/features/gate/user_code.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A snapshot could not create an expression that names its own table (src/ddl/deparse/table_rules.c, src/ddl/origin/policy.c).
+# A snapshot could not create an expression that names its own table (src/features/ddl/deparse/table_rules.c, src/features/ddl/origin/policy.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# As in PostgreSQL, an open cursor goes on calling a function that has been dropped (src/gate/index_function.c).
+# As in PostgreSQL, an open cursor goes on calling a function that has been dropped (src/features/gate/index_function.c).
 use strict;
 use warnings;
 use PaxosCluster;

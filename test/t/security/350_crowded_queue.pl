@@ -1,4 +1,4 @@
-# Locks are requested and released although the queue of commands is full, or stands still (src/session/wait.c).
+# Locks are requested and released although the queue of commands is full, or stands still (src/log/session/wait.c).
 use strict;
 use warnings;
 use PaxosCluster;

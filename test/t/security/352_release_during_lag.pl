@@ -1,4 +1,4 @@
-# Releases of advisory locks neither hold up the learner, nor give up too much while it lags (src/leases/advisory.c).
+# Releases of advisory locks neither hold up the learner, nor give up too much while it lags (src/features/leases/advisory.c).
 use strict;
 use warnings;
 use PaxosCluster;

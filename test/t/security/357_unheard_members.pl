@@ -1,5 +1,5 @@
 # A node learns the protocol versions of members that it has never heard from the others
-# (src/proposer/member_version.c).
+# (src/workers/proposer/member_version.c).
 use strict;
 use warnings;
 use PaxosCluster;

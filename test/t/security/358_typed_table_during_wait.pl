@@ -1,5 +1,5 @@
 # A local table that uses a type is committed while a statement about that type waits for a lock.  A superuser applies
-# ALTER TYPE, which must not cascade to the table (src/ddl/apply/object.c).  Nor may the table decide the result (src/ddl/bindings/impostor.c).
+# ALTER TYPE, which must not cascade to the table (src/features/ddl/apply/object.c).  Nor may the table decide the result (src/features/ddl/bindings/impostor.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
-# A statement that is canceled, waits or cannot succeed costs other roles nothing (src/net/login.c, src/keyed/plan.c,
-# src/hooks/dispatch.c).
+# A statement that is canceled, waits or cannot succeed costs other roles nothing (src/log/net/login.c, src/features/keyed/plan.c,
+# src/entry/hooks/dispatch.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A table that is being converted gives its name to its owner's objects, and to no other role's (src/convert/access_method.c).
+# A table that is being converted gives its name to its owner's objects, and to no other role's (src/features/convert/access_method.c).
 use strict;
 use warnings;
 use PaxosCluster;

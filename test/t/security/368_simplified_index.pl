@@ -1,5 +1,5 @@
 # Simplifying the expressions of an index parses its functions.  That runs no user's function as the role that commits, or
-# that alters the table (src/writeset/announce.c, src/tables/composite.c, src/gate/function_rules.c).
+# that alters the table (src/commit/writeset/announce.c, src/formats/tables/composite.c, src/features/gate/function_rules.c).
 use strict;
 use warnings;
 use PaxosCluster;

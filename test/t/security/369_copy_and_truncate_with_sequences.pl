@@ -1,5 +1,5 @@
 # COPY and TRUNCATE have their own code for ordered sequences, which must check what PostgreSQL checks
-# (src/sequences/copy_defaults.c, src/sequences/calls.c).
+# (src/features/sequences/copy_defaults.c, src/features/sequences/calls.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
-# Owners and names that a statement or snapshot cannot take for granted (src/ddl/bindings/binding.c, src/ddl/apply/definition.c,
-# src/ddl/apply/names.c, src/snapshot/objects.c).
+# Owners and names that a statement or snapshot cannot take for granted (src/features/ddl/bindings/binding.c, src/features/ddl/apply/definition.c,
+# src/features/ddl/apply/names.c, src/features/snapshot/objects.c).
 use strict;
 use warnings;
 use PaxosCluster;

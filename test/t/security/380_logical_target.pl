@@ -1,4 +1,4 @@
-# Logical replication does not write to the internal tables (src/guard/logical_target.c).
+# Logical replication does not write to the internal tables (src/features/guard/logical_target.c).
 use strict;
 use warnings;
 use PaxosCluster;

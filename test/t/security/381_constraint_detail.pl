@@ -1,4 +1,4 @@
-# A failed ADD CONSTRAINT quotes no row that SELECT would hide (src/ddl/apply/foreign_key.c, src/ddl/apply/alter.c, src/ddl/origin/retry.c).
+# A failed ADD CONSTRAINT quotes no row that SELECT would hide (src/features/ddl/apply/foreign_key.c, src/features/ddl/apply/alter.c, src/features/ddl/origin/retry.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# SET search_path FROM CURRENT keeps its meaning on all nodes, however the path is spelled (src/ddl/deparse/function.c).
+# SET search_path FROM CURRENT keeps its meaning on all nodes, however the path is spelled (src/features/ddl/deparse/function.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # PostgreSQL validates a foreign key as the owner of the referenced table.  No table of the extension lets a role's cast
-# run that way (src/guard/own_access.c).
+# run that way (src/features/guard/own_access.c).
 use strict;
 use warnings;
 use PaxosCluster;

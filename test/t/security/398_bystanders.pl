@@ -1,5 +1,5 @@
 # A session that ignores the learner's cancel does not get those of other roles terminated, and a role
-# cannot keep the learner out with new sessions (src/session/blockers.c).  Locks are local, so that DDL does not wait for them.
+# cannot keep the learner out with new sessions (src/log/session/blockers.c).  Locks are local, so that DDL does not wait for them.
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A role that has lost an extension does not keep it on another node (src/extensions/owner.c).
+# A role that has lost an extension does not keep it on another node (src/features/extensions/owner.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A local user cannot go on calling a dropped function after a rejoin (src/admin/leave.c).
+# A local user cannot go on calling a dropped function after a rejoin (src/entry/admin/leave.c).
 use strict;
 use warnings;
 use PaxosCluster;

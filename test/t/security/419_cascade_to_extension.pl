@@ -1,4 +1,4 @@
-# Local objects do not make a statement do more on one node than on the others (src/ddl/apply/definition.c, object.c).
+# Local objects do not make a statement do more on one node than on the others (src/features/ddl/apply/definition.c, object.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # An exiting session cannot be canceled or terminated.  So it must not wait for the log while it drops its temporary
-# objects, whatever paxos.fence is set to (src/leases/fence.c).
+# objects, whatever paxos.fence is set to (src/features/leases/fence.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# quote_all_identifiers does not affect the result of a command (paxos_object_name() in src/tables/object.c).
+# quote_all_identifiers does not affect the result of a command (paxos_object_name() in src/formats/tables/object.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# The nesting limit applies to what PostgreSQL evaluates, and its check reveals nothing (src/values/nesting.c).
+# The nesting limit applies to what PostgreSQL evaluates, and its check reveals nothing (src/formats/values/nesting.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A write set does not rely on table locks that its transaction has lost (src/writeset/cursor_locks.c, restart.c).
+# A write set does not rely on table locks that its transaction has lost (src/commit/writeset/cursor_locks.c, restart.c).
 use strict;
 use warnings;
 use PaxosCluster;

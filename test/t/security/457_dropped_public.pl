@@ -1,4 +1,4 @@
-# A node that skips DROP SCHEMA public does not keep the privileges on it (src/snapshot/objects.c).
+# A node that skips DROP SCHEMA public does not keep the privileges on it (src/features/snapshot/objects.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A function does not get the exemptions of an event trigger by its result type (src/gate/user_code.c).
+# A function does not get the exemptions of an event trigger by its result type (src/features/gate/user_code.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# The row filter of a publication cannot keep a consensus table from being dropped (src/hooks/dependents.c).
+# The row filter of a publication cannot keep a consensus table from being dropped (src/entry/hooks/dependents.c).
 use strict;
 use warnings;
 use PaxosCluster;

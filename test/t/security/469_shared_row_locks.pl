@@ -1,4 +1,4 @@
-# Overlapping transactions that share a row lock do not keep the learner from the row (src/session/row_priority.c).
+# Overlapping transactions that share a row lock do not keep the learner from the row (src/log/session/row_priority.c).
 # Locks are local, so that the writer does not wait for them.
 use strict;
 use warnings;

@@ -1,6 +1,6 @@
 # Objects of other roles that have the names of ours.  PostgreSQL does not reserve the name "paxos",
 # so the extension finds its objects by membership (src/base/own_objects.c), and its scripts use
-# nothing from the target schema (src/guard/install.c).
+# nothing from the target schema (src/features/guard/install.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # Code of an ordinary role never runs as a superuser, nor in a worker, however its DDL is tried,
-# replicated, verified or copied in a snapshot (src/base/powers.c, src/gate/user_code.c).
+# replicated, verified or copied in a snapshot (src/base/powers.c, src/features/gate/user_code.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -66,7 +66,7 @@ for my $case (
 	$session->close;
 }
 
-# Nor does the trial on the origin wait for them, with everybody else behind it (src/ddl/trial/effect.c).
+# Nor does the trial on the origin wait for them, with everybody else behind it (src/features/ddl/trial/effect.c).
 for my $ddl ('DROP TABLE s.t', 'DROP SCHEMA s CASCADE')
 {
 	$n1->sql("DROP SCHEMA IF EXISTS s CASCADE; CREATE SCHEMA s; $table", user => 'bob');

@@ -1,5 +1,5 @@
 # A keyed function releases its table before it sends its command, and looks at the table again for a retry or for row
-# locks.  DDL can come in between (src/keyed/known.c, keyed/row_lock.c, columns.c).
+# locks.  DDL can come in between (src/features/keyed/known.c, keyed/row_lock.c, columns.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # A trigger in a sweeper has the settings of the server's command line, even those that the superuser has
-# replaced for itself (src/leases/sweeper.c).
+# replaced for itself (src/features/leases/sweeper.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# LOCK TABLE searches each view once, however many paths lead to it (src/table_locks/statement.c).
+# LOCK TABLE searches each view once, however many paths lead to it (src/features/table_locks/statement.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # A replicated object gets the default privileges of its owner, and not those of the superuser that
-# the learner runs as (src/privileges/defaults.c).
+# the learner runs as (src/features/privileges/defaults.c).
 use strict;
 use warnings;
 use PaxosCluster;

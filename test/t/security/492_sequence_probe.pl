@@ -1,5 +1,5 @@
 # While a dump is restored, setval() moves on past the rows that an interleaved sequence is about to run into
-# (src/sequences/follow.c).  Any role can make its session look like a restore, and must not
+# (src/features/sequences/follow.c).  Any role can make its session look like a restore, and must not
 # learn in that way which numbers are in a table that it cannot read.
 use strict;
 use warnings;

@@ -1,4 +1,4 @@
-# What one role creates beside another role's index functions does not hold that role up (src/gate/index_code.c).
+# What one role creates beside another role's index functions does not hold that role up (src/features/gate/index_code.c).
 use strict;
 use warnings;
 use PaxosCluster;

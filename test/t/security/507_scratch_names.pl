@@ -1,5 +1,5 @@
 # Trial runs of DDL and the load of a snapshot create objects that are never committed.  No role can make them
-# fail by taking their names (src/ddl/trial/scratch_name.c).
+# fail by taking their names (src/features/ddl/trial/scratch_name.c).
 use strict;
 use warnings;
 use PaxosCluster;

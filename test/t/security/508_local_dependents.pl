@@ -1,5 +1,5 @@
 # A role without privileges on a consensus table cannot make a local object depend on it.  The node that had such an
-# object would refuse DDL that the others apply (src/hooks/dependents.c).
+# object would refuse DDL that the others apply (src/entry/hooks/dependents.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # The error that is remembered under a request ID shows no value to a role that cannot read the table
-# (src/tables/readable.c).
+# (src/formats/tables/readable.c).
 use strict;
 use warnings;
 use PaxosCluster;

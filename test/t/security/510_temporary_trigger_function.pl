@@ -1,4 +1,4 @@
-# A trigger of a consensus table cannot call a temporary function, which no other node can create (src/ddl/origin/trigger.c).
+# A trigger of a consensus table cannot call a temporary function, which no other node can create (src/features/ddl/origin/trigger.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # TRUNCATE ... RESTART IDENTITY restarts the sequences of the tables that it has emptied, even if a trigger makes
-# their names refer to other tables (src/hooks/statement.c).
+# their names refer to other tables (src/entry/hooks/statement.c).
 use strict;
 use warnings;
 use PaxosCluster;

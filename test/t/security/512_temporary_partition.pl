@@ -1,4 +1,4 @@
-# A partition of a consensus table cannot be in a temporary schema, where no node could create it (src/ddl/origin/partition.c).
+# A partition of a consensus table cannot be in a temporary schema, where no node could create it (src/features/ddl/origin/partition.c).
 use strict;
 use warnings;
 use PaxosCluster;

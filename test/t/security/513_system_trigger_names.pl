@@ -1,5 +1,5 @@
 # PostgreSQL names the triggers of constraints by their OIDs, which differ between nodes.  Replicated DDL cannot use
-# such a name (src/ddl/origin/trigger.c).
+# such a name (src/features/ddl/origin/trigger.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # A default that calls nextval() does not affect a replicated object of another role that merely has the same name as its
-# argument (src/ddl/apply/alter.c).
+# argument (src/features/ddl/apply/alter.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# No column can have a name that stands for a dropped column in a snapshot (src/ddl/deparse/table_rules.c).
+# No column can have a name that stands for a dropped column in a snapshot (src/features/ddl/deparse/table_rules.c).
 use strict;
 use warnings;
 use PaxosCluster;

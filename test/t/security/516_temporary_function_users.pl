@@ -1,5 +1,5 @@
 # Nothing can depend on a consensus table by way of a temporary function.  DROP TABLE would cascade to it, and the node
-# would wait for its lock (src/hooks/dependents.c).
+# would wait for its lock (src/entry/hooks/dependents.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # LOCK TABLE affects on other nodes only the tables that it has locked, even if their names refer to other tables by
-# the time it ends (src/hooks/statement.c).
+# the time it ends (src/entry/hooks/statement.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A table cannot become a consensus table while a local object depends on it or on one of its parts (src/convert/become.c).
+# A table cannot become a consensus table while a local object depends on it or on one of its parts (src/features/convert/become.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # SET ACCESS METHOD tries the table's definition with session_replication_role = replica, which disables triggers and
-# foreign keys.  No function of the owner may run then (src/convert/become.c).
+# foreign keys.  No function of the owner may run then (src/features/convert/become.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A COPY that the extension executes itself (src/sequences/copy_defaults.c) checks privileges, and functions in its
+# A COPY that the extension executes itself (src/features/sequences/copy_defaults.c) checks privileges, and functions in its
 # condition gain none.
 use strict;
 use warnings;

@@ -1,5 +1,5 @@
 # An attempt of an autocommit statement skips the permission hooks, which have seen the statement already
-# (src/writeset/repeat.c).  Queries that run while its executor starts, as for partition pruning, must pass them.
+# (src/commit/writeset/repeat.c).  Queries that run while its executor starts, as for partition pruning, must pass them.
 use strict;
 use warnings;
 use PaxosCluster;

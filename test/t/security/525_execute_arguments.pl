@@ -1,4 +1,4 @@
-# A statement in a function that computes an argument of EXECUTE, or in a deferred trigger, is not an autocommit statement (src/writeset/alone.c).
+# A statement in a function that computes an argument of EXECUTE, or in a deferred trigger, is not an autocommit statement (src/commit/writeset/alone.c).
 # Otherwise a caller could keep the first half of a SECURITY DEFINER function that fails.
 use strict;
 use warnings;

@@ -1,4 +1,4 @@
-# DDL in a function that an autocommit DDL statement calls is not an autocommit statement itself (src/ddl/origin/retry.c).
+# DDL in a function that an autocommit DDL statement calls is not an autocommit statement itself (src/features/ddl/origin/retry.c).
 # Otherwise a caller could keep the first half of a SECURITY DEFINER function that fails.
 use strict;
 use warnings;

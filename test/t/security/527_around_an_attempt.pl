@@ -1,4 +1,4 @@
-# An autocommit statement is certified before its commit, and retried in a subtransaction (src/writeset/repeat.c).
+# An autocommit statement is certified before its commit, and retried in a subtransaction (src/commit/writeset/repeat.c).
 # Users' functions can also run before that subtransaction and after it.  Their changes must be replicated and
 # checked, and the apply worker must not wait for them.
 use strict;

@@ -1,5 +1,5 @@
 # Some hooks are inactive while DDL is tried (src/base/trial.c) or COPY prepares its defaults
-# (src/sequences/copy_defaults.c).  A user's function that runs at such a moment gains nothing that lasts.
+# (src/features/sequences/copy_defaults.c).  A user's function that runs at such a moment gains nothing that lasts.
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # An event trigger function that is not SECURITY DEFINER needs no safe search path in PostgreSQL, because it runs as the
-# role that issues the DDL.  That must also hold while the extension acts as a superuser (src/gate/user_code.c).
+# role that issues the DDL.  That must also hold while the extension acts as a superuser (src/features/gate/user_code.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # A node that lacks an extension must not bind a definition to another role's overload of its function
-# (src/ddl/bindings/needed_extension.c).
+# (src/features/ddl/bindings/needed_extension.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # A call with the whole row of a table is bound as in PostgreSQL, and not to another role's polymorphic function
-# (src/ddl/origin/statement.c).
+# (src/features/ddl/origin/statement.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A statement must not lock a relation on all nodes that PostgreSQL would refuse to lock (src/table_locks/statement.c).
+# A statement must not lock a relation on all nodes that PostgreSQL would refuse to lock (src/features/table_locks/statement.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A role cannot choose a lock whose waiters keep those of another role's lock from being woken (src/leases/lock_wait.c).
+# A role cannot choose a lock whose waiters keep those of another role's lock from being woken (src/features/leases/lock_wait.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # Keyed operations and references take no stronger table lock than their privileges allow, and notice a REVOKE
-# that they have waited for (src/keyed/submit.c, src/session/command_lock.c, src/table_locks/table_lock.c).
+# that they have waited for (src/features/keyed/submit.c, src/log/session/command_lock.c, src/features/table_locks/table_lock.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # What an ordinary role changes on one node does not make a DROP have another result there, nor reach an extension
-# (src/ddl/apply/object.c, src/ddl/apply/statement.c, src/hooks/dependents.c).
+# (src/features/ddl/apply/object.c, src/features/ddl/apply/statement.c, src/entry/hooks/dependents.c).
 use strict;
 use warnings;
 use PaxosCluster;

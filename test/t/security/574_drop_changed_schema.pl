@@ -1,5 +1,5 @@
 # DROP SCHEMA of a local schema drops replicated objects only if the schema has the same name and owner after it has been
-# locked (src/ddl/origin/drop.c).
+# locked (src/features/ddl/origin/drop.c).
 use strict;
 use warnings;
 use PaxosCluster;

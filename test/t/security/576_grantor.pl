@@ -1,5 +1,5 @@
 # A grant has the grantor that PostgreSQL chooses on the issuing node, whatever the order of the roles' OIDs on the
-# others (src/privileges/grantor.c).
+# others (src/features/privileges/grantor.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # GRANT ... ON ALL FUNCTIONS IN SCHEMA does not reach the extension's functions if the schemas' owner exchanges their
-# names meanwhile (src/ddl/origin/object_split.c).
+# names meanwhile (src/features/ddl/origin/object_split.c).
 use strict;
 use warnings;
 use PaxosCluster;

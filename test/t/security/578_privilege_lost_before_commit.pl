@@ -1,5 +1,5 @@
 # The other nodes execute a transaction's DDL at its slot.  It fails on its origin if it would have another effect by
-# then, because privileges have changed (src/privileges/step_role.c, src/privileges/grantor.c, src/ddl/apply/alter.c).
+# then, because privileges have changed (src/features/privileges/step_role.c, src/features/privileges/grantor.c, src/features/ddl/apply/alter.c).
 use strict;
 use warnings;
 use PaxosCluster;

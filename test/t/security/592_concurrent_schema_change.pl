@@ -1,6 +1,6 @@
 # The origin of a transaction does not execute its DDL again, so it must not commit if a name in that DDL has changed its
-# meaning: no other node could apply it (src/ddl/catalog/name_parts.c).  And a GRANT without a grant option must not block
-# anybody (src/privileges/grant.c).
+# meaning: no other node could apply it (src/features/ddl/catalog/name_parts.c).  And a GRANT without a grant option must not block
+# anybody (src/features/privileges/grant.c).
 use strict;
 use warnings;
 use PaxosCluster;

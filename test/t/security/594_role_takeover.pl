@@ -1,5 +1,5 @@
 # A replicated role gives nothing to those who could act as a local role of its name, on a node that was down or joins
-# later.  And no ordinary role gets a local superuser renamed (src/roles/apply.c).
+# later.  And no ordinary role gets a local superuser renamed (src/features/roles/apply.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # No DDL of an ordinary role leaves a definition that a snapshot cannot create, or would bind to another function
-# (src/ddl/bindings/loadable.c), not even with concurrent DDL (src/ddl/bindings/resolution.c).
+# (src/features/ddl/bindings/loadable.c), not even with concurrent DDL (src/features/ddl/bindings/resolution.c).
 use strict;
 use warnings;
 use PaxosCluster;

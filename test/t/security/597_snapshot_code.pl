@@ -1,5 +1,5 @@
 # A node that loads a snapshot executes no function of an ordinary role, not even for the script of an extension
-# (src/gate/user_code.c), and ignores the settings of the database's owner.
+# (src/features/gate/user_code.c), and ignores the settings of the database's owner.
 use strict;
 use warnings;
 use File::Temp qw(tempdir);

@@ -1,5 +1,5 @@
 # A superuser converts a database whose objects ordinary roles have made.  Their code does not run as the superuser,
-# and what they could not create in a replicated database is an obstacle (src/convert/obstacles.c, src/convert/converted_code.c).
+# and what they could not create in a replicated database is an obstacle (src/features/convert/obstacles.c, src/features/convert/converted_code.c).
 use strict;
 use warnings;
 use PaxosCluster;

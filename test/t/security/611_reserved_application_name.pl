@@ -1,4 +1,4 @@
-# A session counts as a node's only if its role is one for nodes, whatever its application_name (src/guard/reserve.c).
+# A session counts as a node's only if its role is one for nodes, whatever its application_name (src/features/guard/reserve.c).
 use strict;
 use warnings;
 use PaxosCluster;

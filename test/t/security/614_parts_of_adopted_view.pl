@@ -1,5 +1,5 @@
-# A local view does not take a local trigger or rule along when it becomes replicated (src/ddl/apply/adoption.c).  A placeholder
-# for a schema gets no default privileges (src/ddl/apply/placeholder.c).
+# A local view does not take a local trigger or rule along when it becomes replicated (src/features/ddl/apply/adoption.c).  A placeholder
+# for a schema gets no default privileges (src/features/ddl/apply/placeholder.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,6 +1,6 @@
 # A role cannot stop the node on which it issues DDL, or change a consensus table there alone: by the names in an ATTACH
-# PARTITION that makes its parent local (src/ddl/origin/alter.c), or by lacking a privilege there (src/privileges/owner_privileges.c).
-# Nor can it keep nodes from joining with the language of a trigger function (src/snapshot/functions.c).
+# PARTITION that makes its parent local (src/features/ddl/origin/alter.c), or by lacking a privilege there (src/features/privileges/owner_privileges.c).
+# Nor can it keep nodes from joining with the language of a trigger function (src/features/snapshot/functions.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A canceled query leaves no attempt to connect to another member behind (src/net/login.c).
+# A canceled query leaves no attempt to connect to another member behind (src/log/net/login.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
-# An index that some nodes still keep for a reader has no influence on the result of a command (src/indexes/origin.c,
-# src/indexes/pending_apply.c).
+# An index that some nodes still keep for a reader has no influence on the result of a command (src/features/indexes/origin.c,
+# src/features/indexes/pending_apply.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A hidden column stays hidden if it is dropped while paxos_txn() formats its result (src/tables/readable.c).
+# A hidden column stays hidden if it is dropped while paxos_txn() formats its result (src/formats/tables/readable.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# An index function cannot turn an error that only the writer gets into a value (src/gate/index_function.c).
+# An index function cannot turn an error that only the writer gets into a value (src/features/gate/index_function.c).
 use strict;
 use warnings;
 use PaxosCluster;

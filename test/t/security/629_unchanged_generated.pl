@@ -1,4 +1,4 @@
-# UPDATE calls the functions of the same generated columns as for a local table (src/hooks/generated_columns.c).
+# UPDATE calls the functions of the same generated columns as for a local table (src/entry/hooks/generated_columns.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# DDL whose text another node's DDL has made invalid meanwhile does not reach the learners (src/ddl/bindings/resolution.c):
+# DDL whose text another node's DDL has made invalid meanwhile does not reach the learners (src/features/ddl/bindings/resolution.c):
 # an extension has gone, a trigger's condition has got an overload, or a row type has got an attribute that cannot be sorted.
 use strict;
 use warnings;

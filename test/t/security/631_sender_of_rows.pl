@@ -1,5 +1,5 @@
 # A transaction's rows can be sent by another role than the one that has written them.  No constraint of a domain runs
-# a user's function then, even if it was added after earlier rows were sent (src/session/send_parts.c).
+# a user's function then, even if it was added after earlier rows were sent (src/log/session/send_parts.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # DDL that stores the rows which it has computed never takes a value for one of another type, whatever the user's
-# functions have changed meanwhile (src/ddl/origin/rewrite.c).
+# functions have changed meanwhile (src/features/ddl/origin/rewrite.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # No constraint of a domain keeps a node from loading a snapshot: neither one with a user's function in a generated column
-# (src/tables/origin_only.c), nor one that is newer than the partitions (src/snapshot/load.c).
+# (src/formats/tables/origin_only.c), nor one that is newer than the partitions (src/features/snapshot/load.c).
 use strict;
 use warnings;
 use PaxosCluster;

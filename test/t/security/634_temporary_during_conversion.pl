@@ -1,4 +1,4 @@
-# No role can make a temporary object depend on a table unseen while the database is converted (src/hooks/dependents.c).
+# No role can make a temporary object depend on a table unseen while the database is converted (src/entry/hooks/dependents.c).
 # DDL on that table would fail on one node only.
 use strict;
 use warnings;

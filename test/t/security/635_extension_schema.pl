@@ -1,5 +1,5 @@
 # An extension is not put into a schema that a third role has created under the same name on another node, and from
-# which that role could drop it (src/ddl/origin/members.c).
+# which that role could drop it (src/features/ddl/origin/members.c).
 use strict;
 use warnings;
 use PaxosCluster;

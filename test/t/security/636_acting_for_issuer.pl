@@ -1,5 +1,5 @@
 # DROP ... CASCADE and DROP OWNED execute parts of their work as other roles.  Event triggers still run as the role that
-# has issued the statement, which can make them use its temporary tables (src/base/powers.c, src/gate/user_code.c).
+# has issued the statement, which can make them use its temporary tables (src/base/powers.c, src/features/gate/user_code.c).
 use strict;
 use warnings;
 use PaxosCluster;

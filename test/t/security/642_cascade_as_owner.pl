@@ -1,4 +1,4 @@
-# DROP ... CASCADE drops a part of another role's object as that role, and calls no function of a user then (src/ddl/origin/cascade.c).
+# DROP ... CASCADE drops a part of another role's object as that role, and calls no function of a user then (src/features/ddl/origin/cascade.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A local type cannot make one node skip the renaming of a table (src/ddl/apply/alter.c).
+# A local type cannot make one node skip the renaming of a table (src/features/ddl/apply/alter.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# An error does not quote a hidden column that has been dropped since the command failed (src/tables/readable.c).
+# An error does not quote a hidden column that has been dropped since the command failed (src/formats/tables/readable.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# Values are read back without users' functions, whoever stores or sends the rows (src/values/value_check.c).
+# Values are read back without users' functions, whoever stores or sends the rows (src/formats/values/value_check.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# CREATE on public does not let a role capture a name in another role's index function (src/gate/overload_trust.c).
+# CREATE on public does not let a role capture a name in another role's index function (src/features/gate/overload_trust.c).
 use strict;
 use warnings;
 use PaxosCluster;

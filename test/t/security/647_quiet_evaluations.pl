@@ -1,4 +1,4 @@
-# What only a consensus table evaluates does not quote hidden values (src/tables/fixed_rows.c, src/row_locks/lock_key.c).
+# What only a consensus table evaluates does not quote hidden values (src/formats/tables/fixed_rows.c, src/features/row_locks/lock_key.c).
 use strict;
 use warnings;
 use PaxosCluster;

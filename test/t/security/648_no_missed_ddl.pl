@@ -1,4 +1,4 @@
-# No local object or privilege makes one node skip another role's DDL (src/ddl/apply/alter.c, src/ddl/apply/object.c).
+# No local object or privilege makes one node skip another role's DDL (src/features/ddl/apply/alter.c, src/features/ddl/apply/object.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# An event trigger that is disabled during a statement does not run as another role than the issuer (src/gate/user_code.c).
+# An event trigger that is disabled during a statement does not run as another role than the issuer (src/features/gate/user_code.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# Emptying the extension's schema leaves nothing of other roles in it (src/extensions/schema.c).
+# Emptying the extension's schema leaves nothing of other roles in it (src/features/extensions/schema.c).
 use strict;
 use warnings;
 use PaxosCluster;

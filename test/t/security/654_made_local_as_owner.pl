@@ -1,4 +1,4 @@
-# A table that becomes local is defined as its owner, whose functions do not run in the issuer's session then (src/ddl/origin/partition.c).
+# A table that becomes local is defined as its owner, whose functions do not run in the issuer's session then (src/features/ddl/origin/partition.c).
 use strict;
 use warnings;
 use PaxosCluster;

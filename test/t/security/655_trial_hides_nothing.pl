@@ -1,4 +1,4 @@
-# A trial does not hide the objects in the issuer's search path (src/ddl/origin/alter.c).
+# A trial does not hide the objects in the issuer's search path (src/features/ddl/origin/alter.c).
 use strict;
 use warnings;
 use PaxosCluster;

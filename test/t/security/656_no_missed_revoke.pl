@@ -1,4 +1,4 @@
-# No local object makes one node skip a REVOKE (src/hooks/dependents.c, src/gate/function_names.c, src/base/error.c).
+# No local object makes one node skip a REVOKE (src/entry/hooks/dependents.c, src/features/gate/function_names.c, src/base/error.c).
 use strict;
 use warnings;
 use PaxosCluster;

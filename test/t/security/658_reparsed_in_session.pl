@@ -1,4 +1,4 @@
-# Text that a superuser's DDL generates and parses again must not call another role's overload (src/ddl/bindings/callees.c).
+# Text that a superuser's DDL generates and parses again must not call another role's overload (src/features/ddl/bindings/callees.c).
 use strict;
 use warnings;
 use PaxosCluster;

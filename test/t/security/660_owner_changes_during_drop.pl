@@ -1,5 +1,5 @@
 # A DROP can wait for a lock after it has checked the owner of an object, or has found what depends on it.  It must not
-# drop what has been taken out of its reach meanwhile (src/ddl/origin/drop.c, src/ddl/origin/cascade.c).
+# drop what has been taken out of its reach meanwhile (src/features/ddl/origin/drop.c, src/features/ddl/origin/cascade.c).
 use strict;
 use warnings;
 use PaxosCluster;

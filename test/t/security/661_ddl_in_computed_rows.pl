@@ -1,5 +1,5 @@
-# A function that computes or checks the rows for DDL cannot change the tables under it (src/ddl/origin/rewrite.c,
-# src/ddl/origin/matview.c).
+# A function that computes or checks the rows for DDL cannot change the tables under it (src/features/ddl/origin/rewrite.c,
+# src/features/ddl/origin/matview.c).
 use strict;
 use warnings;
 use PaxosCluster;

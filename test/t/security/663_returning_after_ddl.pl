@@ -1,4 +1,4 @@
-# RETURNING on the fast path calls no function that a type has got while the statement waited (src/keyed/scan.c).
+# RETURNING on the fast path calls no function that a type has got while the statement waited (src/features/keyed/scan.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# Replicated text is not bound to an overload that the statement itself does not mean (src/ddl/bindings/unused_overloads.c, src/ddl/bindings/call.c).
+# Replicated text is not bound to an overload that the statement itself does not mean (src/features/ddl/bindings/unused_overloads.c, src/features/ddl/bindings/call.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A table is not converted in a state that other nodes would not get (src/convert/convertible.c).
+# A table is not converted in a state that other nodes would not get (src/features/convert/convertible.c).
 use strict;
 use warnings;
 use PaxosCluster;

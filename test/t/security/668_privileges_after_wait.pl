@@ -1,4 +1,4 @@
-# DDL that has waited for a lock needs its privileges afterwards, as in PostgreSQL (src/privileges/issuer_rights.c).
+# DDL that has waited for a lock needs its privileges afterwards, as in PostgreSQL (src/features/privileges/issuer_rights.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A type that PL/pgSQL has found with our user or search path is not kept for other calls (src/gate/compiled_function.c).
+# A type that PL/pgSQL has found with our user or search path is not kept for other calls (src/features/gate/compiled_function.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # Every node looks up the functions of a trigger again.  It uses neither another role's overload in the WHEN clause, nor
-# a superuser's function that the role could not have used there (src/ddl/bindings/binding.c).
+# a superuser's function that the role could not have used there (src/features/ddl/bindings/binding.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# An event trigger runs as the issuer of replicated DDL, and does not change its settings (src/gate/event_trigger.c).
+# An event trigger runs as the issuer of replicated DDL, and does not change its settings (src/features/gate/event_trigger.c).
 use strict;
 use warnings;
 use PaxosCluster;

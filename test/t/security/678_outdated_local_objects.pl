@@ -1,4 +1,4 @@
-# What a local object or row has meant so far does not make nodes differ (src/ddl/bindings/loadable.c, src/convert/converted_code.c).
+# What a local object or row has meant so far does not make nodes differ (src/features/ddl/bindings/loadable.c, src/features/convert/converted_code.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# Temporary relations are recognized by their schema, too, and do not come to depend on a consensus table (src/hooks/dependents.c).
+# Temporary relations are recognized by their schema, too, and do not come to depend on a consensus table (src/entry/hooks/dependents.c).
 use strict;
 use warnings;
 use PaxosCluster;

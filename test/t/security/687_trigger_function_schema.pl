@@ -1,5 +1,5 @@
 # The local function of a trigger is replicated, but not into a schema that is another role's there, or
-# closed to its owner (src/ddl/apply/target_schema.c).
+# closed to its owner (src/features/ddl/apply/target_schema.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# Names that no parsed expression shows keep their meaning (src/gate/function_uses.c, src/ddl/deparse/round_trip.c).
+# Names that no parsed expression shows keep their meaning (src/features/gate/function_uses.c, src/features/ddl/deparse/round_trip.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# An ordinary role brings no code into a superuser's index function that its body does not name (src/gate/function_uses.c).
+# An ordinary role brings no code into a superuser's index function that its body does not name (src/features/gate/function_uses.c).
 use strict;
 use warnings;
 use PaxosCluster;

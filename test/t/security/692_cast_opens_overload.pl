@@ -1,4 +1,4 @@
-# An implicit cast does not lead another role's calls to an existing overload (src/ddl/bindings/loadable.c, src/ddl/bindings/snapshot_calls.c).
+# An implicit cast does not lead another role's calls to an existing overload (src/features/ddl/bindings/loadable.c, src/features/ddl/bindings/snapshot_calls.c).
 use strict;
 use warnings;
 use PaxosCluster;

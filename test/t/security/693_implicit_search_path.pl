@@ -1,4 +1,4 @@
-# The search path that we give a superuser's function runs no other role's code with its privileges (src/gate/overload_trust.c).
+# The search path that we give a superuser's function runs no other role's code with its privileges (src/features/gate/overload_trust.c).
 use strict;
 use warnings;
 use PaxosCluster;

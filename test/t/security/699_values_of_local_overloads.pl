@@ -1,5 +1,5 @@
 # An error of values is not the result of replicated DDL if a local overload or cast can have caused it without being
-# executed (src/ddl/bindings/impostor.c).
+# executed (src/features/ddl/bindings/impostor.c).
 use strict;
 use warnings;
 use PaxosCluster;

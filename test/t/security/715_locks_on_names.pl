@@ -1,4 +1,4 @@
-# The lock on a new name delays only DDL that could take the same name (src/table_locks/object_lock.c).
+# The lock on a new name delays only DDL that could take the same name (src/features/table_locks/object_lock.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # A replicated sequence cannot be linked to a relation on one node, nor get another owner or schema there together with
-# a local table (src/ddl/origin/object_statement.c, src/hooks/dependents.c).
+# a local table (src/features/ddl/origin/object_statement.c, src/entry/hooks/dependents.c).
 use strict;
 use warnings;
 use PaxosCluster;

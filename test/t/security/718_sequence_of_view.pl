@@ -1,5 +1,5 @@
-# paxos_replicate_database() does not overlook a sequence that is owned by a view (src/convert/inventory.c,
-# src/convert/obstacles.c).
+# paxos_replicate_database() does not overlook a sequence that is owned by a view (src/features/convert/inventory.c,
+# src/features/convert/obstacles.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# What a temporary table may do with the sequence of a consensus table (src/ddl/apply/temporary.c).
+# What a temporary table may do with the sequence of a consensus table (src/features/ddl/apply/temporary.c).
 use strict;
 use warnings;
 use PaxosCluster;

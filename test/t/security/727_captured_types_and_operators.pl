@@ -1,5 +1,5 @@
 # A type or operator of an ordinary role is not used for a name in the trusted function of an index, even if it
-# leads to no function of that role (src/gate/index_function.c).
+# leads to no function of that role (src/features/gate/index_function.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # When a name in the function of an index gets another meaning, no session keeps the old one in a cached plan.  Its rows
-# could fail on all other nodes (src/gate/index_function.c).
+# could fail on all other nodes (src/features/gate/index_function.c).
 use strict;
 use warnings;
 use PaxosCluster;

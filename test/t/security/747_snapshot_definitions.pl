@@ -1,4 +1,4 @@
-# What an ordinary role defines does not keep a node from joining (src/snapshot, paxos.table_rest()).
+# What an ordinary role defines does not keep a node from joining (src/features/snapshot, paxos.table_rest()).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # The owner of local schemas gains nothing by renaming them while a snapshot is described or loaded
-# (src/snapshot/schemas.c).
+# (src/features/snapshot/schemas.c).
 use strict;
 use warnings;
 use PaxosCluster;

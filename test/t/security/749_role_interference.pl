@@ -1,5 +1,5 @@
 # A role without privileges cannot hold up or undo what administrators do to other roles, or to the database
-# (src/roles/origin.c, src/roles/deparse.c).
+# (src/features/roles/origin.c, src/features/roles/deparse.c).
 use strict;
 use warnings;
 use PaxosCluster;

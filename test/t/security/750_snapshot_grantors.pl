@@ -1,5 +1,5 @@
 # A privilege that was passed on keeps its grantor on a node that joins, so that REVOKE ... CASCADE removes it there,
-# too (src/privileges/snapshot.c).
+# too (src/features/privileges/snapshot.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A row version is a digest of the whole row, so it is for roles that can read the whole row (hooks/row_digest.c).
+# A row version is a digest of the whole row, so it is for roles that can read the whole row (row_version/row_digest.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -40,7 +40,7 @@ for my $event (qw(ddl_command_start ddl_command_end))
 	$n->sql('DROP EVENT TRIGGER veto');
 }
 
-# paxos.setval() sends a command, which does not count as the statement's (src/ddl/origin/retry.c).
+# paxos.setval() sends a command, which does not count as the statement's (src/features/ddl/origin/retry.c).
 $n->sql(<<'END');
 CREATE SEQUENCE attempts;
 CREATE FUNCTION conflict() RETURNS event_trigger LANGUAGE plpgsql AS $$BEGIN

@@ -1,5 +1,5 @@
 # DETACH PARTITION CONCURRENTLY adds a constraint without reading the rows.  One that they violate would keep nodes from
-# joining (src/ddl/origin/partition.c).
+# joining (src/features/ddl/origin/partition.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # PL/pgSQL keeps the types of variables, and its plans, for the life of a process.  The function of an index never uses
-# those that were made with other names or settings.  Its rows could fail on other nodes (src/gate/compiled_function.c).
+# those that were made with other names or settings.  Its rows could fail on other nodes (src/features/gate/compiled_function.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # Neither a replicated definition nor the function of an index uses a cast that other nodes lack.  All of them would stop
-# (src/gate/function_rules.c, src/ddl/bindings/reparse.c).
+# (src/features/gate/function_rules.c, src/features/ddl/bindings/reparse.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
-# A node does not apply DDL, or compute the entries of an index, with a cast that only it has (src/ddl/bindings/binding.c,
-# src/gate/index_function.c).  It waits until the cast is dropped.
+# A node does not apply DDL, or compute the entries of an index, with a cast that only it has (src/features/ddl/bindings/binding.c,
+# src/features/gate/index_function.c).  It waits until the cast is dropped.
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
-# An error that a local overload causes is not the result of replicated DDL (src/ddl/bindings/impostor.c), and the operator ||
-# does not hide a local cast (src/ddl/bindings/reparse.c).  The node waits until the object is dropped.
+# An error that a local overload causes is not the result of replicated DDL (src/features/ddl/bindings/impostor.c), and the operator ||
+# does not hide a local cast (src/features/ddl/bindings/reparse.c).  The node waits until the object is dropped.
 use strict;
 use warnings;
 use PaxosCluster;

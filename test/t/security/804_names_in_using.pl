@@ -1,5 +1,5 @@
 # No catalog keeps the expression of ALTER COLUMN ... TYPE ... USING.  What it names must not stop the nodes that lack it
-# (src/ddl/origin/alter_clauses.c).
+# (src/features/ddl/origin/alter_clauses.c).
 use strict;
 use warnings;
 use PaxosCluster;

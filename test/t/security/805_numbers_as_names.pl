@@ -1,5 +1,5 @@
 # A replicated definition cannot name an object by an OID, which means something else on each node
-# (src/ddl/bindings/reparse.c).
+# (src/features/ddl/bindings/reparse.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# What names an index or a sequence of a consensus table counts as a user of the table (src/ddl/catalog/object_use.c).
+# What names an index or a sequence of a consensus table counts as a user of the table (src/features/ddl/catalog/object_use.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # REINDEX CONCURRENTLY leaves neither a replicated definition with the OID of a dropped index, nor an index that commands
-# would notice (src/indexes/reindex.c).
+# would notice (src/features/indexes/reindex.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # An error is not the result of replicated DDL if it can be due to a local overload of an extension's function, to one in a
-# definition that PostgreSQL parses again, or to a local cast (src/ddl/bindings/impostor.c).
+# definition that PostgreSQL parses again, or to a local cast (src/features/ddl/bindings/impostor.c).
 use strict;
 use warnings;
 use PaxosCluster;

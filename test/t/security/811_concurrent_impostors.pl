@@ -1,4 +1,4 @@
-# A node applies DDL again if an overload or a local cast has been created or dropped meanwhile (src/ddl/bindings/impostor.c).
+# A node applies DDL again if an overload or a local cast has been created or dropped meanwhile (src/features/ddl/bindings/impostor.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # An object can capture a name in an index function although none of its owner's functions is called: an aggregate, a
-# strict function that gets a null, the type of a literal.  None is used (src/gate/index_function.c).
+# strict function that gets a null, the type of a literal.  None is used (src/features/gate/index_function.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # The result of an index function is not used if a local cast has existed at any time during the call
-# (src/gate/index_function.c).
+# (src/features/gate/index_function.c).
 use strict;
 use warnings;
 use PaxosCluster;

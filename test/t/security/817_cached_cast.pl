@@ -1,5 +1,5 @@
 # PostgreSQL makes a commit visible before it invalidates caches.  The function of an index does not use a local cast that has
-# been dropped, but is still in the cache of its process (src/gate/index_function.c).
+# been dropped, but is still in the cache of its process (src/features/gate/index_function.c).
 use strict;
 use warnings;
 use PaxosCluster;

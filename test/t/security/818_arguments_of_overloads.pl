@@ -1,5 +1,5 @@
 # A replicated overload can capture a name in the trusted function of an index.  Its default arguments and the constraints of
-# its arguments' domains would run before it is verified, as the owner of the table (src/gate/index_function.c).
+# its arguments' domains would run before it is verified, as the owner of the table (src/features/gate/index_function.c).
 use strict;
 use warnings;
 use PaxosCluster;

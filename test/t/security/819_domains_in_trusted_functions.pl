@@ -1,5 +1,5 @@
 # However a superuser's index function reaches an ordinary role's domain or default argument, that is verified, or the function
-# fails on the origin (src/gate/function_uses.c).
+# fails on the origin (src/features/gate/function_uses.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # A word in the body of an index function can be the name of a table.  DDL on that table does not make the function fail for a
-# row that its origin has accepted (src/gate/index_code.c).
+# row that its origin has accepted (src/features/gate/index_code.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # PostgreSQL evaluates domain constraints and negators where no expression shows them.  Those of an ordinary role run neither with
-# a superuser's privileges (src/gate/domain_check.c) nor, unless they are verified, on other nodes (src/gate/function_rules.c).
+# a superuser's privileges (src/features/gate/domain_check.c) nor, unless they are verified, on other nodes (src/features/gate/function_rules.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # PostgreSQL evaluates the constant parts of a definition whenever it simplifies it.  That gives an ordinary role neither a superuser's
-# privileges nor a way to keep a node from loading a snapshot (src/gate/domain_check.c, src/gate/user_code.c).
+# privileges nor a way to keep a node from loading a snapshot (src/features/gate/domain_check.c, src/features/gate/user_code.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# All nodes choose the same one of equivalent indexes, also after REINDEX CONCURRENTLY (src/indexes/reindex.c).
+# All nodes choose the same one of equivalent indexes, also after REINDEX CONCURRENTLY (src/features/indexes/reindex.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A foreign key uses the same one of equivalent indexes on all nodes, also after a snapshot (src/ddl/apply/foreign_key.c).
+# A foreign key uses the same one of equivalent indexes on all nodes, also after a snapshot (src/features/ddl/apply/foreign_key.c).
 use strict;
 use warnings;
 use PaxosCluster;

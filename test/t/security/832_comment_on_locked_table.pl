@@ -1,4 +1,4 @@
-# COMMENT from another node does not make a node wait for a local lock like that of VACUUM (src/ddl/apply/alter.c).
+# COMMENT from another node does not make a node wait for a local lock like that of VACUUM (src/features/ddl/apply/alter.c).
 use strict;
 use warnings;
 use PaxosCluster;

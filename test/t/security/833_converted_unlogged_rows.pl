@@ -1,5 +1,5 @@
 # The rows of an unlogged table are checked like those of other tables when it is converted.  Otherwise no node could
-# join afterwards (src/convert/convert.c).
+# join afterwards (src/features/convert/convert.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A multirange type has the owner of its range type on all nodes (src/ddl/apply/statement.c), who cannot alter it on one alone.
+# A multirange type has the owner of its range type on all nodes (src/features/ddl/apply/statement.c), who cannot alter it on one alone.
 use strict;
 use warnings;
 use PaxosCluster;

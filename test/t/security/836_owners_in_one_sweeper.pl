@@ -1,5 +1,5 @@
 # A cascade makes one sweeper run the code of two owners.  Neither gets the identity of the other, nor leaves anything in the caches
-# that the other would execute (src/leases/cascade.c).
+# that the other would execute (src/features/leases/cascade.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # DROP ... CASCADE can wait for another role's type or view.  It must not drop a part that has meanwhile got the name of the
-# one that depended on the object (src/ddl/origin/cascade.c).
+# one that depended on the object (src/features/ddl/origin/cascade.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# An unportable definition that a table has already does not keep it from being altered (src/ddl/deparse/suspect.c).
+# An unportable definition that a table has already does not keep it from being altered (src/features/ddl/deparse/suspect.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# No change of an object that a table uses indirectly keeps a node from loading a snapshot (src/ddl/catalog/object_order.c).  Nor
+# No change of an object that a table uses indirectly keeps a node from loading a snapshot (src/features/ddl/catalog/object_order.c).  Nor
 # does an object that DROP INDEX has taken along.
 use strict;
 use warnings;

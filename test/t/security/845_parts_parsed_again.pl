@@ -1,5 +1,5 @@
 # ALTER COLUMN ... TYPE converts the default, and parses statistics objects again.  Neither may come to use an object that
-# only the origin has, or the statement would fail on the other nodes (src/gate/origin.c).
+# only the origin has, or the statement would fail on the other nodes (src/features/gate/origin.c).
 use strict;
 use warnings;
 use PaxosCluster;

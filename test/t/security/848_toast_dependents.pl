@@ -1,5 +1,5 @@
 # A local object cannot depend on the TOAST table of a consensus table or an internal one.  Its node alone would refuse to rewrite the table, or to
-# load a snapshot (src/hooks/dependents.c).  Nor can a lock on the latter stop the node.
+# load a snapshot (src/entry/hooks/dependents.c).  Nor can a lock on the latter stop the node.
 use strict;
 use warnings;
 use PaxosCluster;
@@ -30,7 +30,7 @@ $n->fails('ALTER TABLE own SET ACCESS METHOD paxos', '2BP01', qr/other objects d
 like($n->sql('SELECT message FROM paxos_conversion_obstacles()'), qr/would depend on consensus table "own"/, '... also with its database');
 $session->close;
 
-# ---- locks (src/session/unblock.c) ----
+# ---- locks (src/log/session/unblock.c) ----
 
 $n->sql('GRANT pg_read_all_data TO guest');
 my $of_log = $n->sql(q{SELECT reltoastrelid::regclass FROM pg_class WHERE oid = 'paxos.log_entry'::regclass});

@@ -1,4 +1,4 @@
-# A thesaurus finds its subdictionary by name.  No DDL can make that fail for an index on the other nodes alone (src/gate/index_code.c).
+# A thesaurus finds its subdictionary by name.  No DDL can make that fail for an index on the other nodes alone (src/features/gate/index_code.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # CREATE TABLE AS creates a consensus table, and then fills it.  The owner of the schema cannot put another relation in
-# its place in between, whose triggers would run as the issuing role (src/ddl/deparse/table_query.c).
+# its place in between, whose triggers would run as the issuing role (src/features/ddl/deparse/table_query.c).
 use strict;
 use warnings;
 use PaxosCluster;

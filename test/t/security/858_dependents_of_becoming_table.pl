@@ -1,4 +1,4 @@
-# No role can make a local object depend on a table unseen while SET ACCESS METHOD converts it (src/hooks/dependents.c).
+# No role can make a local object depend on a table unseen while SET ACCESS METHOD converts it (src/entry/hooks/dependents.c).
 # DDL on that table would fail on one node only.
 use strict;
 use warnings;

@@ -1,5 +1,5 @@
 # PostgreSQL gives the constructors of any role's range type to a superuser.  As overloads, they count as that role's
-# (src/ddl/bindings/binding.c).
+# (src/features/ddl/bindings/binding.c).
 use strict;
 use warnings;
 use PaxosCluster;

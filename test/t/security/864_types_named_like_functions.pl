@@ -1,5 +1,5 @@
 # A snapshot has the text of a call, which PostgreSQL can take for a cast, or for the constructor of a range type.  No
-# replicated type captures the calls of another role's definition (src/ddl/bindings/resolution.c, src/ddl/apply/names.c).
+# replicated type captures the calls of another role's definition (src/features/ddl/bindings/resolution.c, src/features/ddl/apply/names.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A snapshot that moves an extension does not take what a role has added to it for an object of its own (src/ddl/bindings/binding.c).
+# A snapshot that moves an extension does not take what a role has added to it for an object of its own (src/features/ddl/bindings/binding.c).
 use strict;
 use warnings;
 use File::Temp qw(tempdir);

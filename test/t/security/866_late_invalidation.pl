@@ -1,5 +1,5 @@
 # PostgreSQL makes a commit visible before it invalidates caches.  A node does not use a cast that has been dropped, but is
-# still in its cache (src/ddl/bindings/impostor.c).
+# still in its cache (src/features/ddl/bindings/impostor.c).
 use strict;
 use warnings;
 use PaxosCluster;

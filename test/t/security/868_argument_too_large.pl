@@ -1,4 +1,4 @@
-# lower() reports a lack of memory for any argument of 512 MB.  Nodes do not wait that out (src/learner/failure.c).
+# lower() reports a lack of memory for any argument of 512 MB.  Nodes do not wait that out (src/workers/learner/failure.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# Replicated DDL checks a foreign key as the table's owner, but without the policies that are forced on that owner (src/ddl/apply/alter.c).
+# Replicated DDL checks a foreign key as the table's owner, but without the policies that are forced on that owner (src/features/ddl/apply/alter.c).
 use strict;
 use warnings;
 use PaxosCluster;

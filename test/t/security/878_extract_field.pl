@@ -1,4 +1,4 @@
-# Some minor releases of PostgreSQL print the field of EXTRACT without quotes.  It never becomes part of a statement (src/ddl/bindings/reparse.c).
+# Some minor releases of PostgreSQL print the field of EXTRACT without quotes.  It never becomes part of a statement (src/features/ddl/bindings/reparse.c).
 use strict;
 use warnings;
 use PaxosCluster;

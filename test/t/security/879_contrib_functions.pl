@@ -1,4 +1,4 @@
-# Some functions and operators of PostgreSQL's own extensions depend on the session.  No other node evaluates them (src/values/contrib.c).
+# Some functions and operators of PostgreSQL's own extensions depend on the session.  No other node evaluates them (src/formats/values/contrib.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# Expressions can use the names of attributes and enum labels.  After a rename, a node that joins gets the same table (src/ddl/origin/attribute.c).
+# Expressions can use the names of attributes and enum labels.  After a rename, a node that joins gets the same table (src/features/ddl/origin/attribute.c).
 use strict;
 use warnings;
 use PaxosCluster;

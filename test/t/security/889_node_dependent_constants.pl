@@ -1,4 +1,4 @@
-# Default arguments, constants of domains and privileges can depend on OIDs.  No other node evaluates them (src/values/portable.c).
+# Default arguments, constants of domains and privileges can depend on OIDs.  No other node evaluates them (src/formats/values/portable.c).
 use strict;
 use warnings;
 use PaxosCluster;

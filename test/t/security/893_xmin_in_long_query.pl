@@ -1,4 +1,4 @@
-# A query with xmin is searched for uses of a version as a transaction ID (hooks/row_version.c).  That must not keep
+# A query with xmin is searched for uses of a version as a transaction ID (row_version/row_version.c).  That must not keep
 # its locks from the learner for good.
 use strict;
 use warnings;

@@ -1,7 +1,7 @@
 # The name of a function includes those of its argument types.  Nobody gains a privilege if their schemas exchange
 # names while the apply worker creates or replaces the function as a superuser.
 #
-# Fails without keep_names() in src/ddl/apply/object.c.
+# Fails without keep_names() in src/features/ddl/apply/object.c.
 use strict;
 use warnings;
 use PaxosCluster;

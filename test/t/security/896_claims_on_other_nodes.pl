@@ -2,7 +2,7 @@
 # owner may extend: the table of a policy, the types of a cast, or an operator.
 #
 # Fails without each of these: relation_of_new(), check_types_of_cast(), paxos_binding_check_shell(), and the test for
-# a superuser in OPERATOR() of src/ddl/deparse/catalog.c.
+# a superuser in OPERATOR() of src/features/ddl/deparse/catalog.c.
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # Another role's trigger does not bring back a SECURITY DEFINER function that a node's administrator has dropped
-# (PAXOS_OPTION_MUST_EXIST in src/ddl/apply/object.c).
+# (PAXOS_OPTION_MUST_EXIST in src/features/ddl/apply/object.c).
 use strict;
 use warnings;
 use PaxosCluster;

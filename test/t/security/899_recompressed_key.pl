@@ -1,4 +1,4 @@
-# An update that makes an index entry large compresses its other columns, too (src/indexes/entry.c).  To the heap
+# An update that makes an index entry large compresses its other columns, too (src/features/indexes/entry.c).  To the heap
 # that is a change of the key, which conflicts with FOR KEY SHARE.  The apply worker does not wait for such a lock.
 use strict;
 use warnings;

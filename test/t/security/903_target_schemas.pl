@@ -1,4 +1,4 @@
-# A role cannot put an object into a local schema of another node that is closed to it (src/ddl/apply/target_schema.c).
+# A role cannot put an object into a local schema of another node that is closed to it (src/features/ddl/apply/target_schema.c).
 use strict;
 use warnings;
 use PaxosCluster;

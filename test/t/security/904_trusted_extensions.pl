@@ -1,4 +1,4 @@
-# A trusted extension that an ordinary role installs does not change what replicated definitions mean (src/ddl/bindings/local_extension.c).
+# A trusted extension that an ordinary role installs does not change what replicated definitions mean (src/features/ddl/bindings/local_extension.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# CREATE OR REPLACE is about the object in the creation schema, whichever one the search path finds (src/ddl/origin/object_statement.c).
+# CREATE OR REPLACE is about the object in the creation schema, whichever one the search path finds (src/features/ddl/origin/object_statement.c).
 use strict;
 use warnings;
 use PaxosCluster;

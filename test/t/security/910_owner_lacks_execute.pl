@@ -1,5 +1,5 @@
 # Other nodes evaluate a table's expressions as its owner.  If only the writer may execute one of their functions,
-# a transaction succeeds and a single-row statement fails, on all nodes alike (src/apply/execute_set.c).
+# a transaction succeeds and a single-row statement fails, on all nodes alike (src/commit/apply/execute_set.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# paxos_leave_cluster() drops the consensus tables, whatever their names lead to by then (src/admin/leave.c).
+# paxos_leave_cluster() drops the consensus tables, whatever their names lead to by then (src/entry/admin/leave.c).
 use strict;
 use warnings;
 use PaxosCluster;

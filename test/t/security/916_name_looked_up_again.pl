@@ -1,5 +1,5 @@
 # While a statement waits for its lock on a local table, that table is dropped, and the name leads to another one.
-# The statement then does nothing that it would have been refused (src/guard/own_tables.c, src/ddl/origin/local_alter.c).
+# The statement then does nothing that it would have been refused (src/features/guard/own_tables.c, src/features/ddl/origin/local_alter.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A single-row statement releases its table locks while it waits, unless a cursor needs them (src/writeset/restart.c).
+# A single-row statement releases its table locks while it waits, unless a cursor needs them (src/commit/writeset/restart.c).
 # The apply worker could otherwise remove the file that the cursor reads, and would wait for it without any way out.
 use strict;
 use warnings;

@@ -1,4 +1,4 @@
-# Sessions that want the same row queue for a lock that every role sees in pg_locks (src/row_locks/queue.c).
+# Sessions that want the same row queue for a lock that every role sees in pg_locks (src/features/row_locks/queue.c).
 # Its number tells nothing about the row's key, and no key of another table has the same.
 use strict;
 use warnings;

@@ -1,4 +1,4 @@
-# The CREATE privilege on schema paxos lets no role put an object of any kind there (src/guard/install.c).
+# The CREATE privilege on schema paxos lets no role put an object of any kind there (src/features/guard/install.c).
 use strict;
 use warnings;
 use PaxosCluster;

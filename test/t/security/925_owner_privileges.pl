@@ -1,6 +1,6 @@
 # DDL on tables is executed as their owner.  If that role lacks a privilege that only the replicated text needs, the
-# statement fails and no node stops (src/privileges/owner_privileges.c).  If it loses one on all nodes before the slot, the
-# members fail the command (src/learner/failure.c).
+# statement fails and no node stops (src/features/privileges/owner_privileges.c).  If it loses one on all nodes before the slot, the
+# members fail the command (src/workers/learner/failure.c).
 use strict;
 use warnings;
 use PaxosCluster;

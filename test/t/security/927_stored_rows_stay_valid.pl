@@ -1,5 +1,5 @@
 # DDL that changes stored rows without writing them leaves them such that other nodes can apply changes of them, and that a
-# node can join (src/ddl/origin/attribute.c, src/tables/composite.c, src/apply/limits.c).
+# node can join (src/features/ddl/origin/attribute.c, src/formats/tables/composite.c, src/commit/apply/limits.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # ALTER TYPE ... RENAME ATTRIBUTE ... CASCADE also renames the column of typed tables.  A local one on another node must
-# belong to the owner of the type (src/ddl/apply/object.c).
+# belong to the owner of the type (src/features/ddl/apply/object.c).
 use strict;
 use warnings;
 use PaxosCluster;

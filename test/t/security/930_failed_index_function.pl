@@ -1,4 +1,4 @@
-# Text that an index parses is computed separately (src/tables/parsed_text.c).  If a function fails there, but is
+# Text that an index parses is computed separately (src/formats/tables/parsed_text.c).  If a function fails there, but is
 # simplified away in the index, nothing of its call remains: no setting, no user and no state of PL/pgSQL.
 use strict;
 use warnings;

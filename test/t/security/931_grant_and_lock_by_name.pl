@@ -1,5 +1,5 @@
 # GRANT, COMMENT and LOCK TABLE are judged by their names, which PostgreSQL looks up again.  If one then leads to another
-# object, the statement does nothing that it would have been refused (src/ddl/origin/local_alter.c, src/guard/own_access.c).
+# object, the statement does nothing that it would have been refused (src/features/ddl/origin/local_alter.c, src/features/guard/own_access.c).
 use strict;
 use warnings;
 use PaxosCluster;

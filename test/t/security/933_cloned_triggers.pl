@@ -1,5 +1,5 @@
 # A new partition gets its parent's triggers only with the privileges that PostgreSQL requires, although the statement
-# is executed by a superuser (src/ddl/origin/partition.c).
+# is executed by a superuser (src/features/ddl/origin/partition.c).
 use strict;
 use warnings;
 use PaxosCluster;

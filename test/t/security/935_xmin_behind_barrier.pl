@@ -1,4 +1,4 @@
-# Whether row versions are refused does not depend on the rows that a view hides (hooks/row_digest.c).
+# Whether row versions are refused does not depend on the rows that a view hides (row_version/row_digest.c).
 use strict;
 use warnings;
 use PaxosCluster;

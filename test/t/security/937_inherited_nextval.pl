@@ -1,4 +1,4 @@
-# A child's default that draws from its parent's sequence is set by a statement of its own (src/ddl/origin/inheritance.c).  It
+# A child's default that draws from its parent's sequence is set by a statement of its own (src/features/ddl/origin/inheritance.c).  It
 # calls pg_catalog.nextval(), whatever other roles have created in the search path.
 use strict;
 use warnings;

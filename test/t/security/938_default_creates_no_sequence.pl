@@ -1,5 +1,5 @@
 # A default that only looks like that of a serial column creates no sequence, which could be in a schema that is closed to
-# the table's owner (src/ddl/origin/alter_clauses.c).
+# the table's owner (src/features/ddl/origin/alter_clauses.c).
 use strict;
 use warnings;
 use PaxosCluster;

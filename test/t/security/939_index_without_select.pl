@@ -1,4 +1,4 @@
-# As in PostgreSQL, the owner of a table needs no SELECT privilege to create an index (src/indexes/origin.c).
+# As in PostgreSQL, the owner of a table needs no SELECT privilege to create an index (src/features/indexes/origin.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # A statement locks no rows of a table that it only reads, even if that is the only scan of an UPDATE or DELETE
-# (src/reads/point_read.c, src/row_locks/queue.c).
+# (src/features/reads/point_read.c, src/features/row_locks/queue.c).
 use strict;
 use warnings;
 use PaxosCluster;

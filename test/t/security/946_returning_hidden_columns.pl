@@ -1,4 +1,4 @@
-# RETURNING of a single-row statement cannot fail after the slot because of a stored value (src/keyed/scan.c).
+# RETURNING of a single-row statement cannot fail after the slot because of a stored value (src/features/keyed/scan.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# The error about a value that cannot be replicated does not quote it (src/values/value_check.c).
+# The error about a value that cannot be replicated does not quote it (src/formats/values/value_check.c).
 use strict;
 use warnings;
 use PaxosCluster;

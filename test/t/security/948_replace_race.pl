@@ -1,5 +1,5 @@
 # The apply worker finds a name free, and then executes CREATE OR REPLACE, or IF NOT EXISTS, as a superuser.  What another role creates
-# in between does not take the new object's place, with that role's triggers and rules (src/ddl/apply/statement.c).
+# in between does not take the new object's place, with that role's triggers and rules (src/features/ddl/apply/statement.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # Replicated DDL and snapshots adopt a local object that has the definition of a new one.  Its owner cannot change it on
-# that node while this happens (src/ddl/apply/adoption.c).
+# that node while this happens (src/features/ddl/apply/adoption.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # A composite value can be stored in a smaller form than other nodes get from its text.  No row is accepted, and no type is
-# changed, such that its index entry would fit on the origin alone (src/indexes/entry.c, src/ddl/origin/attribute.c).
+# changed, such that its index entry would fit on the origin alone (src/features/indexes/entry.c, src/features/ddl/origin/attribute.c).
 use strict;
 use warnings;
 use PaxosCluster;

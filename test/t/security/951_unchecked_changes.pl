@@ -1,5 +1,5 @@
 # PostgreSQL checks no expression again when a table gets a column, or a domain a constraint.  That neither stops a node nor
-# keeps one from joining (src/ddl/apply/origin_only.c, src/ddl/deparse/table_rules.c, src/ddl/origin/attribute.c).
+# keeps one from joining (src/features/ddl/apply/origin_only.c, src/features/ddl/deparse/table_rules.c, src/features/ddl/origin/attribute.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # ALTER TYPE and ALTER DOMAIN can leave a local table with contents that no node could load.  Its conversion finds that
-# out, even if there is no other member yet (src/convert/converted_code.c).
+# out, even if there is no other member yet (src/features/convert/converted_code.c).
 use strict;
 use warnings;
 use PaxosCluster;

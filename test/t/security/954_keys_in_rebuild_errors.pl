@@ -1,5 +1,5 @@
 # The owner of a type can make another role's index be rebuilt.  If that fails, it sees no key that it may not read
-# (src/gate/origin.c).
+# (src/features/gate/origin.c).
 use strict;
 use warnings;
 use PaxosCluster;

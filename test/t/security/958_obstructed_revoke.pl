@@ -1,5 +1,5 @@
 # A role without privileges can neither delay an administrator's REVOKE or DROP, nor keep it from the other nodes
-# (src/roles/origin.c, src/table_locks/object_lock.c, src/ddl/origin/object.c).
+# (src/features/roles/origin.c, src/features/table_locks/object_lock.c, src/features/ddl/origin/object.c).
 use strict;
 use warnings;
 use PaxosCluster;

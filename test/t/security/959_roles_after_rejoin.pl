@@ -1,4 +1,4 @@
-# A node that rejoins loses the roles that were dropped or renamed while it was away (src/admin/leave.c, src/roles/former.c).
+# A node that rejoins loses the roles that were dropped or renamed while it was away (src/entry/admin/leave.c, src/features/roles/former.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # Nodes call each other's functions by name.  If a member's database has lost the extension, its owner can create
-# functions of those names, which must not run as the nodes' role (src/net/login.c, src/guard/install.c).
+# functions of those names, which must not run as the nodes' role (src/log/net/login.c, src/features/guard/install.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# Any role can give itself large settings.  They do not keep the database from being replicated (src/roles/origin.c).
+# Any role can give itself large settings.  They do not keep the database from being replicated (src/features/roles/origin.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # A name can pass to another object between the checks of a statement and its trial.  The command must then not be sent for
-# an object that has not been tried, or that has not been checked (src/ddl/origin/object.c).
+# an object that has not been tried, or that has not been checked (src/features/ddl/origin/object.c).
 use strict;
 use warnings;
 use PaxosCluster;

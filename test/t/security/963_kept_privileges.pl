@@ -1,5 +1,5 @@
 # An object keeps its privileges when it becomes replicated or local, although it is created again
-# (src/privileges/kept_privileges.c).  Nor does a table lose its row-level security.
+# (src/features/privileges/kept_privileges.c).  Nor does a table lose its row-level security.
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # A snapshot leaves exactly the privileges of its source, also those that GRANT and REVOKE cannot produce or undo
-# (src/tables/acl.c, src/privileges/snapshot.c).
+# (src/formats/tables/acl.c, src/features/privileges/snapshot.c).
 use strict;
 use warnings;
 use PaxosCluster;

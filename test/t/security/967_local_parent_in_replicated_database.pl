@@ -1,5 +1,5 @@
 # In a replicated database, too, an empty partitioned table becomes local when a local table is attached to it, and keeps
-# its privileges and policies (src/ddl/origin/partition.c).  A consensus table must never have a local partition.
+# its privileges and policies (src/features/ddl/origin/partition.c).  A consensus table must never have a local partition.
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # A trigger function that a snapshot creates does not get the default privileges of the superuser who loads it
-# (src/snapshot/functions.c).  A view that stays gets the column defaults of the source (snapshot/objects.c).
+# (src/features/snapshot/functions.c).  A view that stays gets the column defaults of the source (snapshot/objects.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # A definition that the issuing session creates again from its text does not depend on the session's settings, for which
-# the owner of the database can set defaults (src/ddl/deparse/query.c).
+# the owner of the database can set defaults (src/features/ddl/deparse/query.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A default that calls nextval() on a null value names no sequence (src/ddl/apply/alter.c).
+# A default that calls nextval() on a null value names no sequence (src/features/ddl/apply/alter.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# The generated names of sequences do not keep a node from creating a table (src/ddl/apply/create_table.c).
+# The generated names of sequences do not keep a node from creating a table (src/features/ddl/apply/create_table.c).
 use strict;
 use warnings;
 use PaxosCluster;

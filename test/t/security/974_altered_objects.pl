@@ -1,5 +1,5 @@
 # States that ALTER or a later object can produce, but a single CREATE cannot, do not keep a node from joining
-# (src/snapshot/objects.c, src/ddl/deparse/table.c).
+# (src/features/snapshot/objects.c, src/features/ddl/deparse/table.c).
 use strict;
 use warnings;
 use PaxosCluster;

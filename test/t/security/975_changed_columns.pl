@@ -1,4 +1,4 @@
-# A change of columns cannot leave a definition that a joining node would fail to create (src/ddl/bindings/loadable.c).
+# A change of columns cannot leave a definition that a joining node would fail to create (src/features/ddl/bindings/loadable.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # A change of a type reaches the columns of local tables through other types.  A node that has such a table objects,
-# instead of deciding by itself that the command has failed (src/ddl/apply/object.c).
+# instead of deciding by itself that the command has failed (src/features/ddl/apply/object.c).
 use strict;
 use warnings;
 use PaxosCluster;

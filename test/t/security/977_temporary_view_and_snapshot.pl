@@ -1,5 +1,5 @@
 # A temporary view that reads a replicated view does not keep its node from loading a snapshot
-# (src/snapshot/objects.c).
+# (src/features/snapshot/objects.c).
 use strict;
 use warnings;
 use PaxosCluster;

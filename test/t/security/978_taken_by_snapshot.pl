@@ -1,5 +1,5 @@
 # A snapshot does not give a superuser's local object to an ordinary role that has created the same one on the other
-# nodes (src/ddl/bindings/binding.c).
+# nodes (src/features/ddl/bindings/binding.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # PostgreSQL refuses some changes of a table whose row type is in use.  A local user must not make the command fail on
-# its node alone (src/ddl/apply/alter.c, src/ddl/apply/temporary.c).
+# its node alone (src/features/ddl/apply/alter.c, src/features/ddl/apply/temporary.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # The owner of two schemas exchanges their names while a superuser's statement has taken one of them, and has not used it
-# yet.  The statement must not reach what is in the other schema (src/base/trial.c, src/roles/owned.c).
+# yet.  The statement must not reach what is in the other schema (src/base/trial.c, src/features/roles/owned.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# The keyed functions keep nothing of a default from one call to the next (src/keyed/columns.c).
+# The keyed functions keep nothing of a default from one call to the next (src/features/keyed/columns.c).
 use strict;
 use warnings;
 use PaxosCluster;

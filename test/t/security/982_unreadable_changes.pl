@@ -1,4 +1,4 @@
-# No row that a writer can store keeps the readers of a change feed from reading on (src/values/row_json.c).
+# No row that a writer can store keeps the readers of a change feed from reading on (src/formats/values/row_json.c).
 use strict;
 use warnings;
 use PaxosCluster;

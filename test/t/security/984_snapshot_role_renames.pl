@@ -1,4 +1,4 @@
-# A snapshot is not described while its roles have other names than at its slot (src/snapshot/schemas.c).
+# A snapshot is not described while its roles have other names than at its slot (src/features/snapshot/schemas.c).
 use strict;
 use warnings;
 use PaxosCluster;

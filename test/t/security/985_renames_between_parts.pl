@@ -1,5 +1,5 @@
 # Some statements are executed as several, which name their tables.  The owner of two schemas exchanges their names while
-# a superuser's statement is between two parts.  No part may reach another role's table (src/ddl/origin/split_table.c).
+# a superuser's statement is between two parts.  No part may reach another role's table (src/features/ddl/origin/split_table.c).
 use strict;
 use warnings;
 use PaxosCluster;

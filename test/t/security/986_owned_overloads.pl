@@ -1,5 +1,5 @@
 # DROP OWNED and REASSIGN OWNED run a statement for each replicated object.  The owner of the argument types of a function
-# or operator exchanges their names meanwhile.  The statement must not reach another role's overload (src/roles/owned.c).
+# or operator exchanges their names meanwhile.  The statement must not reach another role's overload (src/features/roles/owned.c).
 use strict;
 use warnings;
 use PaxosCluster;

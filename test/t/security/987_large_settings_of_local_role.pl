@@ -1,5 +1,5 @@
 # Any role can give itself large settings.  They do not keep a superuser from altering it, although that makes a local
-# role replicated (src/roles/origin.c).
+# role replicated (src/features/roles/origin.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # PostgreSQL checks the privileges for DDL on a replicated object in the trial, where it looks up the name again.  If the
-# name has passed to another object by then, the statement must not be applied to the first one (src/ddl/origin/object.c).
+# name has passed to another object by then, the statement must not be applied to the first one (src/features/ddl/origin/object.c).
 use strict;
 use warnings;
 use PaxosCluster;

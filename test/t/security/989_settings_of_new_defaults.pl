@@ -1,5 +1,5 @@
 # The default of a new column is computed for the existing rows with the session's settings.  What its functions set does
-# not reach the text that other nodes get (src/ddl/origin/alter.c).
+# not reach the text that other nodes get (src/features/ddl/origin/alter.c).
 use strict;
 use warnings;
 use PaxosCluster;

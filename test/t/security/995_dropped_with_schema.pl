@@ -1,5 +1,5 @@
 # A temporary function that uses a table's row type goes with the table, also if that is dropped along with another
-# object (src/ddl/apply/object.c).
+# object (src/features/ddl/apply/object.c).
 use strict;
 use warnings;
 use PaxosCluster;

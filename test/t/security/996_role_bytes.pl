@@ -1,6 +1,6 @@
 # Roles belong to the server, so their names and settings need not be valid in the encoding of the replicated database.
 # Any role can give itself such a setting, which must not keep a superuser from replicating or altering it
-# (src/roles/change.c).
+# (src/features/roles/change.c).
 use strict;
 use warnings;
 use PaxosCluster;

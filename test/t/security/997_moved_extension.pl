@@ -1,5 +1,5 @@
 # A role can add its own objects to its extension on one node.  Moving the extension does not put them into a schema
-# that is closed to the role (src/extensions/apply.c, src/extensions/snapshot.c).
+# that is closed to the role (src/features/extensions/apply.c, src/features/extensions/snapshot.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,5 +1,5 @@
 # Each node names the sequence of a column itself.  A definition that names one is not bound to another role's sequence
-# on a node where that has the name (src/ddl/bindings/named_sequences.c).
+# on a node where that has the name (src/features/ddl/bindings/named_sequences.c).
 use strict;
 use warnings;
 use PaxosCluster;

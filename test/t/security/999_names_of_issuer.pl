@@ -1,5 +1,5 @@
 # ALTER TABLE is tried as the table's owner.  Its names still mean what they mean to the role that issues it, which runs
-# their functions (src/privileges/owner_privileges.c).
+# their functions (src/features/privileges/owner_privileges.c).
 use strict;
 use warnings;
 use PaxosCluster;

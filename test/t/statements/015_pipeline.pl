@@ -1,5 +1,5 @@
 # Pipelines of the extended protocol: the writing functions in one are part of its
-# transaction.  Only a call that is followed by a Sync takes the fast path (src/keyed/call.c).
+# transaction.  Only a call that is followed by a Sync takes the fast path (src/features/keyed/call.c).
 use strict;
 use warnings;
 use PaxosCluster;

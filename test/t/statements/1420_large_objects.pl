@@ -115,7 +115,7 @@ my ($s1, $s2) = @sessions;
 $_->query('BEGIN; SELECT count(lo_creat(-1)) FROM generate_series(1, 300)') for @sessions;
 is(join('', map { $_->end } @sessions), '', 'nodes that create objects at the same time choose different OIDs');
 
-# This fails when PostgreSQL no longer draws OIDs as src/large_objects/new_oid.c expects.
+# This fails when PostgreSQL no longer draws OIDs as src/features/large_objects/new_oid.c expects.
 for my $call ('lo_creat(-1)', 'lo_create(0)', q{lo_from_bytea(0, 'x')})
 {
 	is($_->sql("SELECT DISTINCT ${call}::bigint % 32 = node_id FROM paxos.status, generate_series(1, 5)"), 't', "$call draws only its node's OIDs") for $n1, $n3;

@@ -1,4 +1,4 @@
-# Every kind of statement computes the generated columns that it computes for a local table (src/hooks/generated_columns.c).
+# Every kind of statement computes the generated columns that it computes for a local table (src/entry/hooks/generated_columns.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# In a replicated database, the statistics that pg_restore restores reach all nodes (src/analyze/restored.c).
+# In a replicated database, the statistics that pg_restore restores reach all nodes (src/features/analyze/restored.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# paxos_cas() and related functions work wherever the equivalent statement does (src/keyed/call.c, call_sql.c).
+# paxos_cas() and related functions work wherever the equivalent statement does (src/features/keyed/call.c, call_sql.c).
 use strict;
 use warnings;
 use PaxosCluster;

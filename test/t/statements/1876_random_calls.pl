@@ -1,5 +1,5 @@
 # The same random calls give the same results and rows on the fast path, in a transaction block, on a table with a
-# trigger, and as plain SQL on a local table (src/keyed).  PAXOS_SEED and PAXOS_STATEMENTS choose another run.
+# trigger, and as plain SQL on a local table (src/features/keyed).  PAXOS_SEED and PAXOS_STATEMENTS choose another run.
 use strict;
 use warnings;
 use PaxosCluster;

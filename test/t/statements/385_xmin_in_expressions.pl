@@ -1,4 +1,4 @@
-# Wherever xmin stands, the answer is right or a message names paxos.xmin (hooks/row_version.c).
+# Wherever xmin stands, the answer is right or a message names paxos.xmin (row_version/row_version.c).
 use strict;
 use warnings;
 use PaxosCluster;

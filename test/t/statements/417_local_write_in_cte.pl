@@ -1,4 +1,4 @@
-# A statement that is run again outside a subtransaction still counts as writing its local table (src/writeset/repeat.c).
+# A statement that is run again outside a subtransaction still counts as writing its local table (src/commit/writeset/repeat.c).
 use strict;
 use warnings;
 use PaxosCluster;

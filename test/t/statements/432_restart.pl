@@ -1,4 +1,4 @@
-# An autocommit statement starts over with another plan (src/writeset/restart.c): on the ordinary path
+# An autocommit statement starts over with another plan (src/commit/writeset/restart.c): on the ordinary path
 # if it is too large for the single-row fast path, and planned again if DDL through another node has
 # overtaken it.  Its client sees neither.  The overtaken statements lock and read locally, or they would wait instead.
 use strict;

@@ -1,5 +1,5 @@
 # A statement that fails because the client's encoding lacks a character has no effect, or says that it has
-# (src/keyed/scan.c, src/writeset/alone.c).
+# (src/features/keyed/scan.c, src/commit/writeset/alone.c).
 use strict;
 use warnings;
 use PaxosCluster;

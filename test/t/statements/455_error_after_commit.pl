@@ -1,4 +1,4 @@
-# An error while a keyed statement returns its rows does not claim that nothing was done (src/writeset/alone.c).
+# An error while a keyed statement returns its rows does not claim that nothing was done (src/commit/writeset/alone.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# No command has more conditions than its format can hold (src/keyed/plan.c, src/keyed/known.c).
+# No command has more conditions than its format can hold (src/features/keyed/plan.c, src/features/keyed/known.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# The keyed functions use the default of a column's domain, as INSERT and UPDATE do (src/keyed/columns.c).
+# The keyed functions use the default of a column's domain, as INSERT and UPDATE do (src/features/keyed/columns.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A bound in a condition is compared as in SQL, even if the column cannot hold it exactly (src/keyed/json.c).
+# A bound in a condition is compared as in SQL, even if the column cannot hold it exactly (src/features/keyed/json.c).
 use strict;
 use warnings;
 use PaxosCluster;

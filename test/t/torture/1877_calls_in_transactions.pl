@@ -1,5 +1,5 @@
 # The torture's clients on tables with a trigger and a foreign key, where every call is a transaction: their history is
-# linearizable while servers are killed and stopped, and retries with a request id take effect once (src/keyed/call_sql.c).
+# linearizable while servers are killed and stopped, and retries with a request id take effect once (src/features/keyed/call_sql.c).
 # Takes long.
 use strict;
 use warnings;

@@ -1,4 +1,4 @@
-# An UPDATE neither sends nor stores the TOASTed values that it leaves unchanged (src/writeset/kept_values.c).
+# An UPDATE neither sends nor stores the TOASTed values that it leaves unchanged (src/commit/writeset/kept_values.c).
 #
 # Fails without each of these:
 #	the old version is not the transaction's own (paxos_kept_values) ("frozen")

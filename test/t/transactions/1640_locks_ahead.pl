@@ -1,5 +1,5 @@
 # On a node that does not grant the row locks, many rows share one round trip, and nobody can tell
-# (src/row_locks/read_ahead.c, child_key.c).  test/sim/locks.c tests the protocol.
+# (src/features/row_locks/read_ahead.c, child_key.c).  test/sim/locks.c tests the protocol.
 #
 # Fails without each of these:
 #	locks are kept ahead (paxos_keep_next_locks) ("round trips")

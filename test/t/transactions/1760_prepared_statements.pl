@@ -1,4 +1,4 @@
-# PREPARE TRANSACTION on one node, COMMIT PREPARED on another: what is kept, and what is refused (src/prepared).
+# PREPARE TRANSACTION on one node, COMMIT PREPARED on another: what is kept, and what is refused (src/features/prepared).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A prepared transaction keeps its locks on all nodes, and those who meet them wait (src/replicated/pins.c).
+# A prepared transaction keeps its locks on all nodes, and those who meet them wait (src/log/replicated/pins.c).
 # test/sim/prepared.c tests the rule.
 use strict;
 use warnings;

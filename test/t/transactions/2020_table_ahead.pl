@@ -1,5 +1,5 @@
 # On a node that does not grant the row locks, a transaction that locks row after row soon stops waiting for the manager, and
-# nobody can tell (src/row_locks/table_ahead.c).  test/sim/locks.c tests the protocol.
+# nobody can tell (src/features/row_locks/table_ahead.c).  test/sim/locks.c tests the protocol.
 #
 # Fails without each of these:
 #	the table is kept ahead ("round trips"), and so are other partitions (ask_for_other_partitions)

@@ -1,4 +1,4 @@
-# While slots are in flight, a distant node locks a row during the wait of its read (src/reads/point_read.c).
+# While slots are in flight, a distant node locks a row during the wait of its read (src/features/reads/point_read.c).
 use strict;
 use warnings;
 use PaxosCluster;

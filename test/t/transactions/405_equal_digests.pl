@@ -1,5 +1,5 @@
-# Rows are told apart by their values, even if these have the same digest (src/tables/row_key.c), or differ only in a
-# generated column (src/tables/row_identity.c).
+# Rows are told apart by their values, even if these have the same digest (src/formats/tables/row_key.c), or differ only in a
+# generated column (src/formats/tables/row_identity.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A conflict that cancels ON COMMIT DELETE ROWS leaves no damaged index (src/writeset/on_commit.c).
+# A conflict that cancels ON COMMIT DELETE ROWS leaves no damaged index (src/commit/writeset/on_commit.c).
 # With paxos.row_locks = local, under which transactions of different nodes conflict instead of waiting.
 use strict;
 use warnings;

@@ -1,4 +1,4 @@
-# RETURNING of a single-row statement does not check the domains of values that were stored before (src/keyed/scan.c).
+# RETURNING of a single-row statement does not check the domains of values that were stored before (src/features/keyed/scan.c).
 use strict;
 use warnings;
 use PaxosCluster;

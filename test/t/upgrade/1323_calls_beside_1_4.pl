@@ -1,4 +1,4 @@
-# No table is kept for keyed operations until all members speak version 7 (keeps_keyed in src/proposer/proposer.c).
+# No table is kept for keyed operations until all members speak version 7 (keeps_keyed in src/workers/proposer/proposer.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# What 1.4 has left behind: copies of trigger functions (src/ddl/origin/copied_functions.c), and a schema that it has opened.
+# What 1.4 has left behind: copies of trigger functions (src/features/ddl/origin/copied_functions.c), and a schema that it has opened.
 use strict;
 use warnings;
 use PaxosCluster;

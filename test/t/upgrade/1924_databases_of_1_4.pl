@@ -1,4 +1,4 @@
-# Further databases of 1.4 keep their node ids, and show those of the root (src/net/node_ids.c).
+# Further databases of 1.4 keep their node ids, and show those of the root (src/log/net/node_ids.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -1,4 +1,4 @@
-# A member that runs the last release holds a batch of table locks, also as the arbiter (src/table_locks/proxy_link.c).
+# A member that runs the last release holds a batch of table locks, also as the arbiter (src/features/table_locks/proxy_link.c).
 use strict;
 use warnings;
 use PaxosCluster;

@@ -44,7 +44,7 @@ INSERT INTO long VALUES (1, repeat('[', 600000));
 UPDATE long SET raw = raw || raw WHERE id = 1;
 SQL
 
-# The digest includes the rows that commands return.  1.1 writes them with row_to_json(), and src/apply/row_image.c, which
+# The digest includes the rows that commands return.  1.1 writes them with row_to_json(), and src/commit/apply/row_image.c, which
 # avoids users' casts, must come to the same bytes.
 $n1->sql(<<'SQL');
 SET paxos.ddl = 'all';

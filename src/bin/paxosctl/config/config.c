@@ -2,7 +2,7 @@
  * config.c
  *	  paxosctl config set, reset and show.
  *
- * The nodes do the work (src/config).  This program asks each member whether it would take the value, stores it on this
+ * The nodes do the work (src/features/config).  This program asks each member whether it would take the value, stores it on this
  * server, and lets the others fetch it at once.  If it is interrupted then, they do so by themselves.
  */
 #include <stdio.h>
