@@ -3,7 +3,7 @@
  *	  Room in shared memory for the clusters of further databases.
  *
  * PostgreSQL hands out shared memory only when it starts.  So paxos.max_databases clusters are laid out then, behind those of
- * paxos.database, and each gets its database later (src/server).  Its workers are dynamic ones.
+ * paxos.database, and each gets its database later (src/features/server).  Its workers are dynamic ones.
  *
  * Invariants:
  *
@@ -38,7 +38,7 @@
 #define FILE_FORMAT 1
 #define TRANCHE "paxos places"
 
-/* PostgreSQL's default, those of the root, the steward, and some for errands. */
+/* PostgreSQL's default, those of the root, the launcher, and some for database workers. */
 #define OTHER_WORKERS 16
 
 typedef struct PlacesFile
@@ -398,7 +398,7 @@ paxos_place_renew_workers(int cluster)
 	SLOT(cluster)->workers = 0;
 	LWLockRelease(change_lock);
 	if (!paxos_place_start_workers(cluster))
-		paxos_wake_steward();
+		paxos_wake_launcher();
 }
 
 /* PostgreSQL forgets a worker whose exit code is 0. */

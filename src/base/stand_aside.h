@@ -9,13 +9,13 @@
 #include "base/flag.h"
 
 /* True while a statement is tried in a subtransaction that will be rolled back:
- * the guard stands aside. */
+ * the dispatcher stands aside. */
 extern bool paxos_trying;
 
 /* The role that has issued the statement, while paxos_is_for_issuer() (base/trial.h). */
 extern Oid paxos_trying_for;
 
-/* The issuing role while a part of its statement is executed as another role (base/trial.c), else InvalidOid. */
+/* The issuing role while a part of its statement is executed as another role (base/powers.c), else InvalidOid. */
 extern Oid paxos_acting_for;
 
 /* Set the flag, and restore what the first call has returned.  A user's function can nest them, with setval(). */

@@ -6,7 +6,7 @@ use PaxosCluster;
 use PaxosSchema;
 use Test::More;
 
-# lower() reports a lack of memory for any argument of 512 MB.  Nodes do not wait that out (src/learner/failure.c).
+# lower() reports a lack of memory for any argument of 512 MB.  Nodes do not wait that out (src/workers/learner/failure.c).
 run_case 'argument too large', sub {
 	my $c = shared_cluster(nodes => 1);
 	$c->await_leader;

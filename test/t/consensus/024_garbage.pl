@@ -3,7 +3,7 @@
 # meets one, or an argument, that it has not been told of.  Each argument in turn
 # is made wrong; then many at once, at random from a seed.  Guarded: an error
 # each, with an SQLSTATE that says what is wrong and never XX000; no backend ends;
-# nothing has changed; the cluster works on (protocol.md; src/acceptor/procedures.c,
+# nothing has changed; the cluster works on (protocol.md; src/log/acceptor/procedures.c,
 # "arguments").
 use strict;
 use warnings;
@@ -80,6 +80,9 @@ my %known = (
 	check_setting => { good => [ "'work_mem'", "'5MB'" ], any => [qw(value)], fails => '00000|22004|22023|42704' },
 	fetch_settings => { good => [ 0 ], any => [qw(source)], fails => '00000' },
 	shared_settings => { good => [] },
+	client_rules => { good => [] },
+	certificates => { good => [] },
+	store_keys => { good => [ "'due'", "''" ], fails => '55000' },
 	drain => { good => [ "'-1s'" ], fails => '22004|22023' },
 	act_for => { good => [ @head, $node, 0, 0, 'false', "''", 0, 0, 0 ], fails => '00000|22003|55000|0A000' },
 	admit => { good => [ 1, 'NULL', "'new'", 'true' ], fails => '22004|55000' },

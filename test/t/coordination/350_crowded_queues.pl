@@ -46,7 +46,7 @@ run_case 'row lock memory', sub {
 	is($c->same_everywhere('SELECT sum(n) FROM job', 'the rows'), 2060, 'and all changes count');
 };
 
-# A canceled query leaves no attempt to connect to another member behind (src/net/login.c).
+# A canceled query leaves no attempt to connect to another member behind (src/log/net/login.c).
 run_case 'abandoned login', sub {
 	my $c = shared_cluster(nodes => 2, conf => "paxos.connect_timeout = 60s\n");
 	my ($n1, $n2) = $c->nodes;
@@ -70,7 +70,7 @@ run_case 'abandoned login', sub {
 	ok($has_ended, 'its login ends long before the timeout');
 };
 
-# Releases of advisory locks neither hold up the learner, nor give up too much while it lags (src/leases/advisory.c).
+# Releases of advisory locks neither hold up the learner, nor give up too much while it lags (src/features/leases/advisory.c).
 run_case 'release during lag', sub {
 	my $c = shared_cluster(nodes => 2, conf => "paxos.session_ttl = 10min\n");
 	my $n2 = $c->await_followers;
@@ -129,8 +129,8 @@ run_case 'release during lag', sub {
 	$n2->poll_sql('SELECT count(*) <= 1 FROM paxos.lock');
 };
 
-# A statement that is canceled, waits or cannot succeed costs other roles nothing (src/net/login.c, src/keyed/plan.c,
-# src/hooks/guard.c).
+# A statement that is canceled, waits or cannot succeed costs other roles nothing (src/log/net/login.c, src/features/keyed/plan.c,
+# src/entry/hooks/dispatch.c).
 run_case 'effects of failed statements', sub {
 	my $c = shared_cluster(nodes => 2, database => 'shop');
 	my ($n1, $n2) = $c->nodes;
@@ -189,7 +189,7 @@ run_case 'effects of failed statements', sub {
 	is($n1->finish_sql($copy)->{sqlstate}, '55006', 'a session with the name of a node is not ended as one');
 };
 
-# Locks are requested and released although the queue of commands is full, or stands still (src/session/wait.c).
+# Locks are requested and released although the queue of commands is full, or stands still (src/log/session/wait.c).
 run_case 'crowded queue', sub {
 	my $c = PaxosCluster->new(nodes => 2, conf => "paxos.queue_memory = 8MB\npaxos.compression = off\npaxos.session_ttl = 10min\n");
 	my $leader = $c->await_followers;
@@ -246,7 +246,7 @@ run_case 'crowded queue', sub {
 	is($leader->sql('SELECT count(*) FROM paxos.lock'), 2, 'all locks of the transaction are released');
 };
 
-# LOCK TABLE searches each view once, however many paths lead to it (src/table_locks/statement.c).
+# LOCK TABLE searches each view once, however many paths lead to it (src/features/table_locks/statement.c).
 run_case 'lock nested views', sub {
 	my $c = PaxosCluster->new(nodes => 2, conf => "paxos.ddl = 'all'\n");
 	my ($n1, $n2) = $c->nodes;
@@ -262,7 +262,7 @@ run_case 'lock nested views', sub {
 	$session->close;
 };
 
-# A session counts as a node's only if its role is one for nodes, whatever its application_name (src/guard/reserve.c).
+# A session counts as a node's only if its role is one for nodes, whatever its application_name (src/features/guard/reserve.c).
 run_case 'reserved application name', sub {
 	my $c = PaxosCluster->new(nodes => 3, prepare => sub { $_[0]->conf('paxos.witness = on') if $_[0]->id == 3 });
 	my ($n, undef, $witness) = $c->nodes;

@@ -30,7 +30,7 @@ run_case 'many notifications', sub {
 };
 
 # An old snapshot keeps delivered notifications in their table, and any role can send millions.  The notifier must renew
-# leases while it passes over them (notify/notifier.c).
+# leases while it passes over them (notify/deliver.c).
 run_case 'renewal with dead notifications', sub {
 	my $c = PaxosCluster->new(nodes => 2, conf => "autovacuum = off\n");
 	my ($origin, $node) = $c->nodes;

@@ -1,5 +1,5 @@
-# Work that DDL avoids: looking at all replicated objects (src/ddl/apply/dropped.c), trying a new object twice in a
-# transaction (src/ddl/origin/object.c), and waiting for members that have caught up (src/ddl/origin/members.c).
+# Work that DDL avoids: looking at all replicated objects (src/features/ddl/apply/dropped.c), trying a new object twice in a
+# transaction (src/features/ddl/origin/object.c), and waiting for members that have caught up (src/features/ddl/origin/members.c).
 use strict;
 use warnings;
 use PaxosCluster;
@@ -31,6 +31,16 @@ my $calls = sub { "(SELECT calls FROM pg_stat_user_functions WHERE funcname = '$
 $other->poll_sql('SELECT ' . $calls->('try_statement') . ' >= 100', 't', 30);
 cmp_ok($other->sql('SELECT ' . $calls->('caught_up')), '<', 170, 'a member that has caught up is not asked to do so again');
 
+# The member has confirmed the slot on a connection that ends before the next question.
+$other->sql('SET paxos.ddl = tables; CREATE FUNCTION taken() RETURNS int RETURN 2');
+my $session = $node->session;
+$session->query('BEGIN; CREATE FUNCTION free() RETURNS int RETURN 1');
+$other->sql(q{SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity WHERE application_name = 'paxos_ext check'});
+like($session->query('CREATE FUNCTION taken() RETURNS int RETURN 1'), qr/local function public.taken\(\) blocks replication/,
+	'a member that has closed the connection is asked on a new one');
+$session->query('ROLLBACK');
+$session->close;
+
 for my $sql (@statements)
 {
 	cmp_ok($few{$sql}, '>', 0, "$sql searches the replicated objects");
@@ -52,7 +62,7 @@ is($c->same_everywhere($listed, 'it goes with its column'), 1, 'and is forgotten
 $node->sql('BEGIN; DROP TABLE account; COMMIT');
 is($c->same_everywhere($listed, 'a rule goes with its table'), 0, 'and is forgotten');
 
-# The learner overrides the storage of that column in its relation cache (src/replicated/window.c).
+# The learner overrides the storage of that column in its relation cache (src/log/replicated/window.c).
 $node->sql('INSERT INTO used SELECT generate_series(1, 3000)');
 $other->poll_sql('SELECT max(length(keys)) > 30000 FROM paxos.window');
 is($other->sql('SELECT count(pg_column_compression(keys)) FROM paxos.window'), 0, 'the keys of a write set are stored without compression');

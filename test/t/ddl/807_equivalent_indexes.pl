@@ -7,7 +7,7 @@ use PaxosSchema;
 use Test::More;
 
 # REINDEX CONCURRENTLY leaves neither a replicated definition with the OID of a dropped index, nor an index that commands
-# would notice (src/indexes/reindex.c).
+# would notice (src/features/indexes/reindex.c).
 run_case 'reindex of named index', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -64,7 +64,7 @@ run_case 'reindex of named index', sub {
 	is($n2->try('DROP INDEX i', %app)->{sqlstate}, '2BP01', 'a node that has loaded a snapshot keeps the index, too');
 };
 
-# All nodes choose the same one of equivalent indexes, also after REINDEX CONCURRENTLY (src/indexes/reindex.c).
+# All nodes choose the same one of equivalent indexes, also after REINDEX CONCURRENTLY (src/features/indexes/reindex.c).
 run_case 'reindex of equivalent index', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -99,7 +99,7 @@ run_case 'reindex of equivalent index', sub {
 	$n1->sql('REINDEX INDEX CONCURRENTLY key1', %app);
 };
 
-# A foreign key uses the same one of equivalent indexes on all nodes, also after a snapshot (src/ddl/apply/foreign_key.c).
+# A foreign key uses the same one of equivalent indexes on all nodes, also after a snapshot (src/features/ddl/apply/foreign_key.c).
 run_case 'index of foreign key', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;

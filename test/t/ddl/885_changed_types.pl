@@ -7,7 +7,7 @@ use PaxosSchema;
 use Test::More;
 
 # States that ALTER or a later object can produce, but a single CREATE cannot, do not keep a node from joining
-# (src/snapshot/objects.c, src/ddl/deparse/table.c).
+# (src/features/snapshot/objects.c, src/features/ddl/deparse/table.c).
 run_case 'altered objects', sub {
 	my %app = (user => 'app');
 	my $c = shared_cluster(nodes => 1);
@@ -36,7 +36,7 @@ run_case 'altered objects', sub {
 	is($new->sql(q{SELECT seqmax FROM pg_sequence WHERE seqrelid = 't_a_seq'::regclass}), '9223372036854775807', 'and the same bounds of the identity');
 };
 
-# Expressions can use the names of attributes and enum labels.  After a rename, a node that joins gets the same table (src/ddl/origin/attribute.c).
+# Expressions can use the names of attributes and enum labels.  After a rename, a node that joins gets the same table (src/features/ddl/origin/attribute.c).
 run_case 'renamed labels', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -101,7 +101,7 @@ run_case 'renamed labels', sub {
 };
 
 # DDL that changes stored rows without writing them leaves them such that other nodes can apply changes of them, and that a
-# node can join (src/ddl/origin/attribute.c, src/tables/composite.c, src/apply/limits.c).
+# node can join (src/features/ddl/origin/attribute.c, src/formats/tables/composite.c, src/commit/apply/limits.c).
 run_case 'stored rows stay valid', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -179,7 +179,7 @@ run_case 'stored rows stay valid', sub {
 };
 
 # A composite value can be stored in a smaller form than other nodes get from its text.  No row is accepted, and no type is
-# changed, such that its index entry would fit on the origin alone (src/indexes/entry.c, src/ddl/origin/attribute.c).
+# changed, such that its index entry would fit on the origin alone (src/features/indexes/entry.c, src/features/ddl/origin/attribute.c).
 run_case 'composite index entries', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -241,7 +241,7 @@ run_case 'composite index entries', sub {
 };
 
 # PostgreSQL checks no expression again when a table gets a column, or a domain a constraint.  That neither stops a node nor
-# keeps one from joining (src/ddl/apply/origin_only.c, src/ddl/deparse/table_rules.c, src/ddl/origin/attribute.c).
+# keeps one from joining (src/features/ddl/apply/origin_only.c, src/features/ddl/deparse/table_rules.c, src/features/ddl/origin/attribute.c).
 run_case 'unchecked changes', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -319,7 +319,7 @@ run_case 'unchecked changes', sub {
 	is($n1->try("ALTER TABLE $_", %app)->{sqlstate}, '00000', "without conversions: $_") for @unlinks;
 };
 
-# A change of columns cannot leave a definition that a joining node would fail to create (src/ddl/bindings/loadable.c).
+# A change of columns cannot leave a definition that a joining node would fail to create (src/features/ddl/bindings/loadable.c).
 run_case 'changed columns', sub {
 	my %app = (user => 'app');
 	my $c = shared_cluster(nodes => 2);

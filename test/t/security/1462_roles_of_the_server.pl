@@ -5,8 +5,8 @@ use PaxosCases;
 use PaxosCluster;
 use Test::More;
 
-# A transaction of another database that has changed only roles reaches all nodes or none (src/roles/other_database.c).
-# PostgreSQL has to finish a commit whose transaction was replaced in a callback (src/roles/undo.c).
+# A transaction of another database that has changed only roles reaches all nodes or none (src/features/roles/other_database.c).
+# PostgreSQL has to finish a commit whose transaction was replaced in a callback (src/features/roles/undo.c).
 run_case 'role transactions', sub {
 	my $c = shared_cluster(nodes => 2, database => 'app', conf => "max_worker_processes = 7\nmax_prepared_transactions = 1");
 	$c->await_followers;
@@ -201,7 +201,7 @@ run_case 'roles from other database', sub {
 	unlike(elsewhere($n1, 'ALTER ROLE CURRENT_USER CONNECTION LIMIT -1'), qr/ERROR/, '... unless it is about the administrator');
 };
 
-# The password and settings of the bootstrap superuser are replicated, unless the nodes need that password (src/roles/bootstrap.c).
+# The password and settings of the bootstrap superuser are replicated, unless the nodes need that password (src/features/roles/bootstrap.c).
 run_case 'bootstrap superuser', sub {
 	my $password = q{SELECT rolpassword FROM pg_authid WHERE oid = 10};
 	my $all = q{SET paxos.read_consistency = local;

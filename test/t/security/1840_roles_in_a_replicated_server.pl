@@ -6,7 +6,7 @@ use PaxosCluster;
 use PaxosServer;
 use Test::More;
 
-# Replicating or creating a database changes no privilege of a user's role.  Guards install() and found() in src/server/further.c.
+# Replicating or creating a database changes no privilege of a user's role.  Guards install() and found() in src/features/server/further.c.
 run_case 'privileges of further databases', sub {
 	my $c = whole_cluster(room => 4);
 	my ($n1, $n2, $n3) = $c->nodes;
@@ -60,7 +60,7 @@ run_case 'privileges of further databases', sub {
 	}
 };
 
-# A role that has been locked out gets nothing from a node that had not applied that at its login (src/roles/login.c).
+# A role that has been locked out gets nothing from a node that had not applied that at its login (src/features/roles/login.c).
 run_case 'login during lag', sub {
 	my $c = whole_cluster(room => 1);
 	my $leader = $c->await_followers;

@@ -7,7 +7,7 @@ use PaxosSchema;
 use Test::More;
 
 # A new parent, OF type or cast must not change what a stored definition means to a node that joins
-# (src/ddl/bindings/stored_call.c, src/ddl/bindings/loadable.c).
+# (src/features/ddl/bindings/stored_call.c, src/features/ddl/bindings/loadable.c).
 run_case 'new conversions', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -82,7 +82,7 @@ run_case 'new conversions', sub {
 	is($n2->sql(join ' UNION ', map { "TABLE $_" } @views), 'original', 'and its views call the same functions');
 };
 
-# An overload must not capture any name that a definition looks up by the types of its arguments (src/ddl/bindings/call.c).
+# An overload must not capture any name that a definition looks up by the types of its arguments (src/features/ddl/bindings/call.c).
 run_case 'captured names', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1) = $c->nodes;
@@ -131,7 +131,7 @@ run_case 'captured names', sub {
 	  map { "$_ RETURNS int" } 'combine(int, int)', 'undo(int, int)', 'step(int, text)', 'pick(int, date)';
 	is($n1->try('CREATE FUNCTION last(date) RETURNS int RETURN 0', user => 'app')->{err}, '', 'an overload that captures nothing');
 
-	# ---- Implicit casts that the text of a query does not show (src/ddl/bindings/common_type.c)
+	# ---- Implicit casts that the text of a query does not show (src/features/ddl/bindings/common_type.c)
 	$n1->sql(<<~'SQL');
 	CREATE TYPE a AS ENUM ('1');
 	CREATE TYPE b AS ENUM ('1');
@@ -164,7 +164,7 @@ run_case 'captured names', sub {
 };
 
 # A call with the whole row of a table is bound as in PostgreSQL, and not to another role's polymorphic function
-# (src/ddl/origin/statement.c).
+# (src/features/ddl/origin/statement.c).
 run_case 'row overload', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -245,7 +245,7 @@ run_case 'row overload', sub {
 	PaxosSchema::same_after_snapshot($c);
 };
 
-# A node loads no snapshot in which another role's overload has captured a call (src/ddl/bindings/snapshot_calls.c).
+# A node loads no snapshot in which another role's overload has captured a call (src/features/ddl/bindings/snapshot_calls.c).
 run_case 'calls after snapshot', sub {
 	my $c = PaxosCluster->new(nodes => 2, form => 0);
 	my ($n1, $n2) = $c->nodes;
@@ -297,7 +297,7 @@ run_case 'calls after snapshot', sub {
 	is($n2->sql('SELECT *, f(), (SELECT a(1)) FROM v, trusting'), 't|t|t|t', 'the node joins when the overloads have been dropped');
 };
 
-# An implicit cast does not lead another role's calls to an existing overload (src/ddl/bindings/loadable.c, src/ddl/bindings/snapshot_calls.c).
+# An implicit cast does not lead another role's calls to an existing overload (src/features/ddl/bindings/loadable.c, src/features/ddl/bindings/snapshot_calls.c).
 run_case 'cast opens overload', sub {
 	my $c = PaxosCluster->new(nodes => 2, form => 0);
 	my ($n, $m) = $c->nodes;

@@ -6,7 +6,7 @@ use PaxosCluster;
 use PaxosSchema;
 use Test::More;
 
-# A snapshot could not create an expression that names its own table (src/ddl/deparse/table_rules.c, src/ddl/origin/policy.c).
+# A snapshot could not create an expression that names its own table (src/features/ddl/deparse/table_rules.c, src/features/ddl/origin/policy.c).
 run_case 'names of own table', sub {
 	my $c = shared_cluster(nodes => 1);
 	my ($node) = $c->nodes;
@@ -22,7 +22,7 @@ run_case 'names of own table', sub {
 };
 
 # What a dropped attribute or column leaves behind must not make a node that joins differ
-# (src/ddl/deparse/object.c, src/ddl/origin/alter.c).
+# (src/features/ddl/deparse/object.c, src/features/ddl/origin/alter.c).
 run_case 'dropped attributes', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -47,7 +47,7 @@ run_case 'dropped attributes', sub {
 };
 
 # No constraint of a domain keeps a node from loading a snapshot: neither one with a user's function in a generated column
-# (src/tables/origin_only.c), nor one that is newer than the partitions (src/snapshot/load.c).
+# (src/formats/tables/origin_only.c), nor one that is newer than the partitions (src/features/snapshot/load.c).
 run_case 'domains in snapshots', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -87,7 +87,7 @@ run_case 'domains in snapshots', sub {
 };
 
 # DETACH PARTITION CONCURRENTLY adds a constraint without reading the rows.  One that they violate would keep nodes from
-# joining (src/ddl/origin/partition.c).
+# joining (src/features/ddl/origin/partition.c).
 run_case 'bounds of detached', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -246,7 +246,7 @@ run_case 'touched operator', sub {
 	is($n3->sql('SELECT planted FROM v'), 'f', 'the view has the right operator');
 };
 
-# No change of an object that a table uses indirectly keeps a node from loading a snapshot (src/ddl/catalog/object_order.c).  Nor
+# No change of an object that a table uses indirectly keeps a node from loading a snapshot (src/features/ddl/catalog/object_order.c).  Nor
 # does an object that DROP INDEX has taken along.
 run_case 'objects that tables need', sub {
 	my $c = shared_cluster(nodes => 3);

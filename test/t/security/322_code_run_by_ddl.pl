@@ -7,7 +7,7 @@ use PaxosSchema;
 use Test::More;
 
 # PostgreSQL validates a foreign key as the owner of the referenced table.  No table of the extension lets a role's cast
-# run that way (src/guard/own_access.c).
+# run that way (src/features/guard/own_access.c).
 run_case 'cast in local key', sub {
 	my $c = shared_cluster(nodes => 1);
 	my $node = $c->node(1);
@@ -38,7 +38,7 @@ run_case 'cast in local key', sub {
 	like(refer_to($_), qr/ERROR: \s+ (0A000|42501|42804|.*collatable)/x, "but not for $_") for @tables;
 };
 
-# A table that becomes local is defined as its owner, whose functions do not run in the issuer's session then (src/ddl/origin/partition.c).
+# A table that becomes local is defined as its owner, whose functions do not run in the issuer's session then (src/features/ddl/origin/partition.c).
 run_case 'made local as owner', sub {
 	my $c = shared_cluster(nodes => 1);
 	my ($n) = $c->nodes;
@@ -99,7 +99,7 @@ run_case 'owner of local parent', sub {
 	is($n1->sql("$is_replicated; $privileges"), "0\n$granted", 'the local table has the privileges');
 };
 
-# A superuser's DDL runs no code of another table's owner where PostgreSQL runs none (src/ddl/origin/rewrite.c, src/ddl/origin/table.c).
+# A superuser's DDL runs no code of another table's owner where PostgreSQL runs none (src/features/ddl/origin/rewrite.c, src/features/ddl/origin/table.c).
 run_case 'code of other tables', sub {
 	my $c = shared_cluster(nodes => 1);
 	my ($node) = $c->nodes;
@@ -137,7 +137,7 @@ run_case 'code of other tables', sub {
 };
 
 # Simplifying the expressions of an index parses its functions.  That runs no user's function as the role that commits, or
-# that alters the table (src/writeset/announce.c, src/tables/composite.c, src/gate/function_rules.c).
+# that alters the table (src/commit/writeset/announce.c, src/formats/tables/composite.c, src/features/gate/function_rules.c).
 run_case 'simplified index', sub {
 	my $c = shared_cluster(nodes => 1);
 	my ($n) = $c->nodes;
@@ -182,7 +182,7 @@ run_case 'simplified index', sub {
 	like($n->try("SELECT plant();\nSELECT FROM t WHERE v = 1")->{err}, qr/\AERROR: +42501/, 'the planner does not run it, unlike that of PostgreSQL');
 };
 
-# DROP ... CASCADE drops a part of another role's object as that role, and calls no function of a user then (src/ddl/origin/cascade.c).
+# DROP ... CASCADE drops a part of another role's object as that role, and calls no function of a user then (src/features/ddl/origin/cascade.c).
 run_case 'cascade as owner', sub {
 	my $c = shared_cluster(nodes => 1);
 	my ($n) = $c->nodes;
@@ -206,7 +206,7 @@ run_case 'cascade as owner', sub {
 };
 
 # Whoever opens a partitioned table evaluates the constant parts of its key.  They must run no user's code with our privileges,
-# and be the same on all nodes (src/tables/origin_only.c, src/gate/user_code.c).
+# and be the same on all nodes (src/formats/tables/origin_only.c, src/features/gate/user_code.c).
 run_case 'constants in partition keys', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -288,7 +288,7 @@ run_case 'constraint exclusion', sub {
 };
 
 # PostgreSQL evaluates the constant parts of a definition whenever it simplifies it.  That gives an ordinary role neither a superuser's
-# privileges nor a way to keep a node from loading a snapshot (src/gate/domain_check.c, src/gate/user_code.c).
+# privileges nor a way to keep a node from loading a snapshot (src/features/gate/domain_check.c, src/features/gate/user_code.c).
 run_case 'simplified code', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -417,7 +417,7 @@ run_case 'simplified code', sub {
 	is($n1->sql('SELECT count(*) FROM paxos.alarms'), 0, 'no command has failed');
 };
 
-# Replicated DDL checks a foreign key as the table's owner, but without the policies that are forced on that owner (src/ddl/apply/alter.c).
+# Replicated DDL checks a foreign key as the table's owner, but without the policies that are forced on that owner (src/features/ddl/apply/alter.c).
 run_case 'forced policies', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1) = $c->nodes;
@@ -443,7 +443,7 @@ run_case 'forced policies', sub {
 };
 
 # PostgreSQL evaluates domain constraints and negators where no expression shows them.  Those of an ordinary role run neither with
-# a superuser's privileges (src/gate/domain_check.c) nor, unless they are verified, on other nodes (src/gate/function_rules.c).
+# a superuser's privileges (src/features/gate/domain_check.c) nor, unless they are verified, on other nodes (src/features/gate/function_rules.c).
 run_case 'hidden calls', sub {
 	my $c = PaxosCluster->new(nodes => 2);
 	my ($n1, $n2) = $c->nodes;

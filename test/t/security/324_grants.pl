@@ -7,7 +7,7 @@ use PaxosSchema;
 use Test::More;
 
 # A grant has the grantor that PostgreSQL chooses on the issuing node, whatever the order of the roles' OIDs on the
-# others (src/privileges/grantor.c).
+# others (src/features/privileges/grantor.c).
 run_case 'grantor', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -91,7 +91,7 @@ run_case 'grantor', sub {
 };
 
 # A replicated object gets the default privileges of its owner, and not those of the superuser that
-# the learner runs as (src/privileges/defaults.c).
+# the learner runs as (src/features/privileges/defaults.c).
 run_case 'default privileges', sub {
 	my $c = shared_cluster(nodes => 2, conf => "paxos.statement_timeout = 30s\npaxos.log_retention_slots = 0\n");
 	$c->await_followers;
@@ -183,7 +183,7 @@ run_case 'default privileges', sub {
 };
 
 # A new table or other object has the origin's privileges on all nodes, whatever their own default privileges are.
-# Guards paxos_privileges_apply() in src/privileges/defaults.c.
+# Guards paxos_privileges_apply() in src/features/privileges/defaults.c.
 run_case 'privileges of origin', sub {
 	my $c = shared_cluster(nodes => 3);
 	my ($n1, $n2, $n3) = $c->nodes;

@@ -6,7 +6,7 @@ use PaxosCluster;
 use PaxosSchema;
 use Test::More;
 
-# Text that a superuser's DDL generates and parses again must not call another role's overload (src/ddl/bindings/callees.c).
+# Text that a superuser's DDL generates and parses again must not call another role's overload (src/features/ddl/bindings/callees.c).
 run_case 'reparsed in session', sub {
 	my ($n) = shared_cluster(nodes => 1)->nodes;
 	$n->sql(<<~'SQL');
@@ -154,7 +154,7 @@ run_case 'reparsed in session', sub {
 	  for 'CREATE TABLE fresh (b bool DEFAULT many(1, 2))', 'ALTER TABLE plain ADD CHECK (many(id, 2))', 'CREATE INDEX ON plain (many(id, 2))';
 };
 
-# A local overload on one node does not decide whether ALTER FUNCTION is retried (src/ddl/bindings/loadable.c).
+# A local overload on one node does not decide whether ALTER FUNCTION is retried (src/features/ddl/bindings/loadable.c).
 run_case 'local overload at slot', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -179,7 +179,7 @@ run_case 'local overload at slot', sub {
 	is($c->same_everywhere(q{SELECT procost FROM pg_proc WHERE oid = 'f(int)'::regprocedure}, 'on both nodes'), 7, 'and has its effect');
 };
 
-# Replicated text is not bound to an overload that the statement itself does not mean (src/ddl/bindings/unused_overloads.c, src/ddl/bindings/call.c).
+# Replicated text is not bound to an overload that the statement itself does not mean (src/features/ddl/bindings/unused_overloads.c, src/features/ddl/bindings/call.c).
 run_case 'unused overloads', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n, $m) = $c->nodes;
@@ -316,7 +316,7 @@ run_case 'unused overloads', sub {
 	  'SET paxos.ddl = tables; CREATE EVENT TRIGGER observe ON ddl_command_start EXECUTE FUNCTION observe(); ALTER EVENT TRIGGER observe ENABLE ALWAYS; ALTER TABLE of_app_too ADD c int';
 };
 
-# A child's default that draws from its parent's sequence is set by a statement of its own (src/ddl/origin/inheritance.c).  It
+# A child's default that draws from its parent's sequence is set by a statement of its own (src/features/ddl/origin/inheritance.c).  It
 # calls pg_catalog.nextval(), whatever other roles have created in the search path.
 run_case 'inherited nextval', sub {
 	my $c = shared_cluster(nodes => 2);
@@ -412,7 +412,7 @@ run_case 'dropped overload', sub {
 };
 
 # PostgreSQL gives the constructors of any role's range type to a superuser.  As overloads, they count as that role's
-# (src/ddl/bindings/binding.c).
+# (src/features/ddl/bindings/binding.c).
 run_case 'range constructors', sub {
 	my $c = shared_cluster(nodes => 3);
 	my ($n1, $n2) = $c->nodes;
@@ -451,7 +451,7 @@ run_case 'range constructors', sub {
 };
 
 # A snapshot has the text of a call, which PostgreSQL can take for a cast, or for the constructor of a range type.  No
-# replicated type captures the calls of another role's definition (src/ddl/bindings/resolution.c, src/ddl/apply/names.c).
+# replicated type captures the calls of another role's definition (src/features/ddl/bindings/resolution.c, src/features/ddl/apply/names.c).
 run_case 'types named like functions', sub {
 	my $c = shared_cluster(nodes => 3);
 	my ($n1, $n2) = $c->nodes;

@@ -6,7 +6,7 @@ use PaxosCluster;
 use PaxosSchema;
 use Test::More;
 
-# An extension is dropped between the two lookups of paxos_extension_of() (src/tables/extension_member.c).
+# An extension is dropped between the two lookups of paxos_extension_of() (src/formats/tables/extension_member.c).
 run_case 'dropped extension', sub {
 	my $node = shared_cluster(nodes => 1)->node(1);
 	$node->sql(<<~'SQL');
@@ -82,7 +82,7 @@ run_case 'state left behind', sub {
 };
 
 # PostgreSQL makes a commit visible before it invalidates caches.  The function of an index does not use a local cast that has
-# been dropped, but is still in the cache of its process (src/gate/index_function.c).
+# been dropped, but is still in the cache of its process (src/features/gate/index_function.c).
 run_case 'cached cast', sub {
 	my $c = shared_cluster(nodes => 1);
 	my ($n1) = $c->nodes;
@@ -135,7 +135,7 @@ run_case 'index execute', sub {
 	is($n2->sql_after_barrier(q{SELECT to_regclass('i')}), '', 'no node has the index');
 };
 
-# An index function cannot turn an error that only the writer gets into a value (src/gate/index_function.c).
+# An index function cannot turn an error that only the writer gets into a value (src/features/gate/index_function.c).
 run_case 'caught errors', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n) = $c->nodes;
@@ -181,7 +181,7 @@ run_case 'caught errors', sub {
 	$c->await_equal;
 };
 
-# A thesaurus finds its subdictionary by name.  No DDL can make that fail for an index on the other nodes alone (src/gate/index_code.c).
+# A thesaurus finds its subdictionary by name.  No DDL can make that fail for an index on the other nodes alone (src/features/gate/index_code.c).
 run_case 'thesaurus', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -208,7 +208,7 @@ run_case 'thesaurus', sub {
 };
 
 # Other nodes evaluate a table's expressions as its owner.  If only the writer may execute one of their functions,
-# a transaction succeeds and a single-row statement fails, on all nodes alike (src/apply/execute_set.c).
+# a transaction succeeds and a single-row statement fails, on all nodes alike (src/commit/apply/execute_set.c).
 run_case 'owner lacks execute', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -260,7 +260,7 @@ run_case 'owner lacks execute', sub {
 	ok($c->await_equal, 'the nodes are equal');
 };
 
-# Text that an index parses is computed separately (src/tables/parsed_text.c).  If a function fails there, but is
+# Text that an index parses is computed separately (src/formats/tables/parsed_text.c).  If a function fails there, but is
 # simplified away in the index, nothing of its call remains: no setting, no user and no state of PL/pgSQL.
 run_case 'failed index function', sub {
 	my $c = shared_cluster(nodes => 2);
@@ -302,7 +302,7 @@ run_case 'failed index function', sub {
 };
 
 # Neither a replicated definition nor the function of an index uses a cast that other nodes lack.  All of them would stop
-# (src/gate/function_rules.c, src/ddl/bindings/reparse.c).
+# (src/features/gate/function_rules.c, src/features/ddl/bindings/reparse.c).
 run_case 'local casts', sub {
 	my $c = shared_cluster(nodes => 3);
 	my ($n1, $n2) = $c->nodes;
@@ -364,7 +364,7 @@ run_case 'local casts', sub {
 };
 
 # The result of an index function is not used if a local cast has existed at any time during the call
-# (src/gate/index_function.c).
+# (src/features/gate/index_function.c).
 run_case 'concurrent casts', sub {
 	my $c = shared_cluster(nodes => 3);
 	my ($n1, $n2) = $c->nodes;
@@ -416,7 +416,7 @@ run_case 'concurrent casts', sub {
 	is($c->same_everywhere(q{SET enable_seqscan = off; SELECT count(*) FROM t WHERE label(v) = 'b'}, 'the apply worker'), 1, 'computes its entry again');
 };
 
-# As in PostgreSQL, an open cursor goes on calling a function that has been dropped (src/gate/index_function.c).
+# As in PostgreSQL, an open cursor goes on calling a function that has been dropped (src/features/gate/index_function.c).
 run_case 'cursor on dropped function', sub {
 	my $c = PaxosCluster->new(nodes => 1, form => 0);
 	my ($node) = $c->nodes;

@@ -6,7 +6,7 @@ use PaxosCluster;
 use PaxosSchema;
 use Test::More;
 
-# A table cannot become a consensus table while a local object depends on it or on one of its parts (src/convert/become.c).
+# A table cannot become a consensus table while a local object depends on it or on one of its parts (src/features/convert/become.c).
 run_case 'converted dependents', sub {
 	my $c = shared_cluster(nodes => 1);
 	my $n = $c->node(1);
@@ -27,7 +27,7 @@ run_case 'converted dependents', sub {
 };
 
 # SET ACCESS METHOD tries the table's definition with session_replication_role = replica, which disables triggers and
-# foreign keys.  No function of the owner may run then (src/convert/become.c).
+# foreign keys.  No function of the owner may run then (src/features/convert/become.c).
 run_case 'conversion settings', sub {
 	my $c = shared_cluster(nodes => 1);
 	my $n = $c->node(1);
@@ -70,7 +70,7 @@ run_case 'conversion settings', sub {
 	is($n->try('ALTER TABLE plain SET ACCESS METHOD paxos', %app)->{sqlstate}, '00000', 'built-in functions are allowed');
 };
 
-# No role can make a local object depend on a table unseen while SET ACCESS METHOD converts it (src/hooks/dependents.c).
+# No role can make a local object depend on a table unseen while SET ACCESS METHOD converts it (src/entry/hooks/dependents.c).
 # DDL on that table would fail on one node only.
 run_case 'dependents of becoming table', sub {
 	my $c = shared_cluster(nodes => 1);
@@ -115,7 +115,7 @@ run_case 'idle sequence', sub {
 };
 
 # SET ACCESS METHOD reads each value back before it sends it.  The owner of its type can have changed the type by then,
-# and must not get a function executed in that way (src/convert/become.c).
+# and must not get a function executed in that way (src/features/convert/become.c).
 run_case 'type changed in conversion', sub {
 	my $c = shared_cluster(nodes => 1);
 	my ($node) = $c->nodes;
@@ -156,7 +156,7 @@ run_case 'type changed in conversion', sub {
 };
 
 # A superuser converts a database whose objects ordinary roles have made.  Their code does not run as the superuser,
-# and what they could not create in a replicated database is an obstacle (src/convert/obstacles.c, src/convert/converted_code.c).
+# and what they could not create in a replicated database is an obstacle (src/features/convert/obstacles.c, src/features/convert/converted_code.c).
 run_case 'converted objects', sub {
 	my $c = shared_cluster(nodes => 1);
 	my ($n1) = $c->nodes;
@@ -274,7 +274,7 @@ run_case 'converted objects', sub {
 	is(PaxosSchema::differences($new, [$n1]), '', 'a node joins');
 };
 
-# No role can make a temporary object depend on a table unseen while the database is converted (src/hooks/dependents.c).
+# No role can make a temporary object depend on a table unseen while the database is converted (src/entry/hooks/dependents.c).
 # DDL on that table would fail on one node only.
 run_case 'temporary during conversion', sub {
 	my $c = shared_cluster(nodes => 1);
@@ -318,8 +318,8 @@ run_case 'temporary during conversion', sub {
 	is($harmless->query('COMMIT'), '', 'and are not in the way');
 };
 
-# paxos_replicate_database() does not overlook a sequence that is owned by a view (src/convert/inventory.c,
-# src/convert/obstacles.c).
+# paxos_replicate_database() does not overlook a sequence that is owned by a view (src/features/convert/inventory.c,
+# src/features/convert/obstacles.c).
 run_case 'sequence of view', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -358,7 +358,7 @@ run_case 'failed namesake', sub {
 	is($n1->sql('TABLE paxos.alarms'), '', 'no alarm');
 };
 
-# A table that is being converted gives its name to its owner's objects, and to no other role's (src/convert/access_method.c).
+# A table that is being converted gives its name to its owner's objects, and to no other role's (src/features/convert/access_method.c).
 run_case 'name of converted table', sub {
 	my $c = shared_cluster(nodes => 3, conf => "paxos.connect_timeout = '1s'");
 	my $n2 = $c->await_followers;

@@ -5,7 +5,7 @@ use PaxosCases;
 use PaxosCluster;
 use Test::More;
 
-# CREATE on public does not let a role capture a name in another role's index function (src/gate/overload_trust.c).
+# CREATE on public does not let a role capture a name in another role's index function (src/features/gate/overload_trust.c).
 run_case 'third roles overload', sub {
 	my $c = shared_cluster(nodes => 1);
 	my ($n) = $c->nodes;
@@ -94,7 +94,7 @@ run_case 'third roles overload', sub {
 	like(index_with('upper(x)'), qr/could capture a name/, "the owner of the function's schema is not trusted");
 };
 
-# Names that no parsed expression shows keep their meaning (src/gate/function_uses.c, src/ddl/deparse/round_trip.c).
+# Names that no parsed expression shows keep their meaning (src/features/gate/function_uses.c, src/features/ddl/deparse/round_trip.c).
 run_case 'hidden names', sub {
 	my ($n) = shared_cluster(nodes => 1)->nodes;
 	$n->sql('SELECT paxos_replicate_database(); CREATE ROLE app LOGIN; CREATE SCHEMA lib; GRANT ALL ON SCHEMA lib TO app; CREATE TABLE t (id serial, a text)');
@@ -134,7 +134,7 @@ run_case 'hidden names', sub {
 	is($n->try("CREATE VIEW j AS SELECT $_; DROP VIEW j")->{err}, '', $_) for "to_json(count(s)) $from", "s::text, s IS NULL $from", 'to_jsonb(s) FROM (SELECT 1 AS id, 2) s', 'json_agg(s) FROM (VALUES (1, 2)) s(a)';
 };
 
-# An ordinary role brings no code into a superuser's index function that its body does not name (src/gate/function_uses.c).
+# An ordinary role brings no code into a superuser's index function that its body does not name (src/features/gate/function_uses.c).
 run_case 'unnamed code', sub {
 	my ($n) = shared_cluster(nodes => 1)->nodes;
 	my %app = (user => 'app');
@@ -224,7 +224,7 @@ run_case 'unnamed code', sub {
 	is($n->try('CREATE INDEX ON w (unrelated(i), is_red(c)); INSERT INTO w VALUES (2)')->{err}, '', 'a cast or collation that a function cannot use does not matter');
 };
 
-# The search path that we give a superuser's function runs no other role's code with its privileges (src/gate/overload_trust.c).
+# The search path that we give a superuser's function runs no other role's code with its privileges (src/features/gate/overload_trust.c).
 run_case 'implicit search path', sub {
 	my ($n) = shared_cluster(nodes => 1)->nodes;
 	$n->sql(<<~'SQL');
@@ -325,7 +325,7 @@ run_case 'index on other roles function', sub {
 	is($n->try('ALTER TABLE b ALTER t TYPE timestamptz(3)', user => 'bob')->{err}, '', "an index that the function's owner has created can be rebuilt");
 };
 
-# The functions of an operator class run like those of any index, even if they are not declared IMMUTABLE (src/gate/index_function.c).
+# The functions of an operator class run like those of any index, even if they are not declared IMMUTABLE (src/features/gate/index_function.c).
 run_case 'volatile support functions', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -441,7 +441,7 @@ run_case 'names keep their meaning', sub {
 };
 
 # However a superuser's index function reaches an ordinary role's domain or default argument, that is verified, or the function
-# fails on the origin (src/gate/function_uses.c).
+# fails on the origin (src/features/gate/function_uses.c).
 run_case 'domains in trusted functions', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -541,7 +541,7 @@ run_case 'domains in trusted functions', sub {
 };
 
 # A replicated overload can capture a name in the trusted function of an index.  Its default arguments and the constraints of
-# its arguments' domains would run before it is verified, as the owner of the table (src/gate/index_function.c).
+# its arguments' domains would run before it is verified, as the owner of the table (src/features/gate/index_function.c).
 run_case 'arguments of overloads', sub {
 	my $c = shared_cluster(nodes => 3);
 	my ($n1) = $c->nodes;
@@ -574,7 +574,7 @@ run_case 'arguments of overloads', sub {
 };
 
 # A word in the body of an index function can be the name of a table.  DDL on that table does not make the function fail for a
-# row that its origin has accepted (src/gate/index_code.c).
+# row that its origin has accepted (src/features/gate/index_code.c).
 run_case 'names of row types', sub {
 	my $c = shared_cluster(nodes => 3);
 	my ($n1) = $c->nodes;
@@ -643,7 +643,7 @@ run_case 'names of row types', sub {
 	like($creator->query('COMMIT'), qr/40001/, 'a concurrent CREATE TABLE fails');
 };
 
-# What one role creates beside another role's index functions does not hold that role up (src/gate/index_code.c).
+# What one role creates beside another role's index functions does not hold that role up (src/features/gate/index_code.c).
 run_case 'strangers and index functions', sub {
 	my $c = PaxosCluster->new(nodes => 2);
 	my ($n1, $n2) = $c->nodes;

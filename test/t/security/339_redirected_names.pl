@@ -6,7 +6,7 @@ use PaxosCluster;
 use Test::More;
 
 # While a statement waits for its lock on a local table, that table is dropped, and the name leads to another one.
-# The statement then does nothing that it would have been refused (src/guard/own_tables.c, src/ddl/origin/local_alter.c).
+# The statement then does nothing that it would have been refused (src/features/guard/own_tables.c, src/features/ddl/origin/local_alter.c).
 run_case 'name looked up again', sub {
 	my $c = shared_cluster(nodes => 1);
 	my $n = $c->await_leader;
@@ -59,7 +59,7 @@ run_case 'name looked up again', sub {
 		'', 'a local table and a consensus table of the same name can be altered in one transaction');
 };
 
-# An index that is being built is not replicated.  IF EXISTS must not let a statement about it pass unchecked (src/indexes/partitioned.c).
+# An index that is being built is not replicated.  IF EXISTS must not let a statement about it pass unchecked (src/features/indexes/partitioned.c).
 run_case 'attach pending index', sub {
 	my $c = shared_cluster(nodes => 1);
 	my ($node) = $c->nodes;
@@ -97,7 +97,7 @@ run_case 'unportable namesake', sub {
 };
 
 # TRUNCATE ... RESTART IDENTITY restarts the sequences of the tables that it has emptied, even if a trigger makes
-# their names refer to other tables (src/hooks/statement.c).
+# their names refer to other tables (src/entry/hooks/statement.c).
 run_case 'truncate restart', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n, $other) = $c->nodes;
@@ -125,7 +125,7 @@ run_case 'truncate restart', sub {
 };
 
 # LOCK TABLE affects on other nodes only the tables that it has locked, even if their names refer to other tables by
-# the time it ends (src/hooks/statement.c).
+# the time it ends (src/entry/hooks/statement.c).
 run_case 'lock other name', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n, $other) = $c->nodes;
@@ -195,7 +195,7 @@ run_case 'same table names', sub {
 };
 
 # COPY and TRUNCATE have their own code for ordered sequences, which must check what PostgreSQL checks
-# (src/sequences/copy_defaults.c, src/sequences/calls.c).
+# (src/features/sequences/copy_defaults.c, src/features/sequences/calls.c).
 run_case 'copy and truncate with sequences', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -247,7 +247,7 @@ run_case 'copy and truncate with sequences', sub {
 # owner may extend: the table of a policy, the types of a cast, or an operator.
 #
 # Fails without each of these: relation_of_new(), check_types_of_cast(), paxos_binding_check_shell(), and the test for
-# a superuser in OPERATOR() of src/ddl/deparse/catalog.c.
+# a superuser in OPERATOR() of src/features/ddl/deparse/catalog.c.
 run_case 'claims on other nodes', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -389,7 +389,7 @@ run_case 'exchanged table names', sub {
 	$n1->fails('ALTER SCHEMA granting RENAME TO other', '0A000', qr/default privileges/, 'replicated default privileges keep the name of their schema', %tenant);
 };
 
-# CREATE OR REPLACE is about the object in the creation schema, whichever one the search path finds (src/ddl/origin/object_statement.c).
+# CREATE OR REPLACE is about the object in the creation schema, whichever one the search path finds (src/features/ddl/origin/object_statement.c).
 run_case 'replace hidden object', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -414,7 +414,7 @@ run_case 'replace hidden object', sub {
 };
 
 # GRANT, COMMENT and LOCK TABLE are judged by their names, which PostgreSQL looks up again.  If one then leads to another
-# object, the statement does nothing that it would have been refused (src/ddl/origin/local_alter.c, src/guard/own_access.c).
+# object, the statement does nothing that it would have been refused (src/features/ddl/origin/local_alter.c, src/features/guard/own_access.c).
 run_case 'grant and lock by name', sub {
 	my $c = shared_cluster(nodes => 2);
 	$c->await_leader;

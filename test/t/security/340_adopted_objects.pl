@@ -5,7 +5,7 @@ use PaxosCases;
 use PaxosCluster;
 use Test::More;
 
-# CREATE TABLE IF NOT EXISTS ... INHERITS must not link a table that another role has created after the trial (src/ddl/apply/definition.c).
+# CREATE TABLE IF NOT EXISTS ... INHERITS must not link a table that another role has created after the trial (src/features/ddl/apply/definition.c).
 run_case 'child created concurrently', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -55,8 +55,8 @@ run_case 'child created concurrently', sub {
 	is($n2->sql_after_barrier('SELECT secret FROM payroll'), 'hidden', 'and writes nothing');
 };
 
-# A local view does not take a local trigger or rule along when it becomes replicated (src/ddl/apply/adoption.c).  A placeholder
-# for a schema gets no default privileges (src/ddl/apply/placeholder.c).
+# A local view does not take a local trigger or rule along when it becomes replicated (src/features/ddl/apply/adoption.c).  A placeholder
+# for a schema gets no default privileges (src/features/ddl/apply/placeholder.c).
 run_case 'parts of adopted view', sub {
 	my $c = shared_cluster(nodes => 3);
 	my ($n1, $n2, $n3) = $c->nodes;
@@ -106,7 +106,7 @@ run_case 'parts of adopted view', sub {
 };
 
 # A snapshot does not give a superuser's local object to an ordinary role that has created the same one on the other
-# nodes (src/ddl/bindings/binding.c).
+# nodes (src/features/ddl/bindings/binding.c).
 run_case 'taken by snapshot', sub {
 	my $c = shared_cluster(nodes => 3);
 	$c->await_followers;
@@ -149,7 +149,7 @@ run_case 'taken by snapshot', sub {
 };
 
 # The apply worker finds a name free, and then executes CREATE OR REPLACE, or IF NOT EXISTS, as a superuser.  What another role creates
-# in between does not take the new object's place, with that role's triggers and rules (src/ddl/apply/statement.c).
+# in between does not take the new object's place, with that role's triggers and rules (src/features/ddl/apply/statement.c).
 run_case 'replace race', sub {
 	my $c = PaxosCluster->new(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -230,7 +230,7 @@ run_case 'replace race', sub {
 };
 
 # Replicated DDL and snapshots adopt a local object that has the definition of a new one.  Its owner cannot change it on
-# that node while this happens (src/ddl/apply/adoption.c).
+# that node while this happens (src/features/ddl/apply/adoption.c).
 run_case 'changed during adoption', sub {
 	my $c = PaxosCluster->new(nodes => 2);
 	my ($n1, $n2) = $c->nodes;

@@ -6,7 +6,7 @@ use PaxosCluster;
 use PaxosWire qw(parse sync_point);
 use Test::More;
 
-# With IF EXISTS, a trial that no longer finds its view succeeds.  The statement must not be sent unchecked (src/ddl/origin/object.c).
+# With IF EXISTS, a trial that no longer finds its view succeeds.  The statement must not be sent unchecked (src/features/ddl/origin/object.c).
 run_case 'skipped trial', sub {
 	my $c = shared_cluster(nodes => 1);
 	my ($n) = $c->nodes;
@@ -34,7 +34,7 @@ run_case 'skipped trial', sub {
 };
 
 # DDL that stores the rows which it has computed never takes a value for one of another type, whatever the user's
-# functions have changed meanwhile (src/ddl/origin/rewrite.c).
+# functions have changed meanwhile (src/features/ddl/origin/rewrite.c).
 run_case 'computed types', sub {
 	my $c = shared_cluster(nodes => 1);
 	my ($n) = $c->nodes;
@@ -69,7 +69,7 @@ run_case 'computed types', sub {
 };
 
 # Some hooks are inactive while DDL is tried (src/base/trial.c) or COPY prepares its defaults
-# (src/sequences/copy_defaults.c).  A user's function that runs at such a moment gains nothing that lasts.
+# (src/features/sequences/copy_defaults.c).  A user's function that runs at such a moment gains nothing that lasts.
 run_case 'flags and functions', sub {
 	my $c = shared_cluster(nodes => 2);
 	$c->await_leader;
@@ -130,7 +130,7 @@ run_case 'flags and functions', sub {
 		qr/cannot acquire a cluster-wide lock/, 'a function in a default of COPY cannot take a local lock unnoticed');
 };
 
-# A trial does not hide the objects in the issuer's search path (src/ddl/origin/alter.c).
+# A trial does not hide the objects in the issuer's search path (src/features/ddl/origin/alter.c).
 run_case 'trial hides nothing', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n, $m) = $c->nodes;
@@ -169,8 +169,8 @@ run_case 'trial hides nothing', sub {
 	like($n->try('ALTER TABLE app.orders DROP other CASCADE')->{err}, qr/cascades to column twice of table app\.orders/, 'and so does a notice');
 };
 
-# A function that computes or checks the rows for DDL cannot change the tables under it (src/ddl/origin/rewrite.c,
-# src/ddl/origin/matview.c).
+# A function that computes or checks the rows for DDL cannot change the tables under it (src/features/ddl/origin/rewrite.c,
+# src/features/ddl/origin/matview.c).
 run_case 'ddl in computed rows', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -223,7 +223,7 @@ run_case 'ddl in computed rows', sub {
 };
 
 # A name can pass to another object between the checks of a statement and its trial.  The command must then not be sent for
-# an object that has not been tried, or that has not been checked (src/ddl/origin/object.c).
+# an object that has not been tried, or that has not been checked (src/features/ddl/origin/object.c).
 run_case 'redirected trial', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -345,7 +345,7 @@ run_case 'redirected trial', sub {
 };
 
 # PostgreSQL checks the privileges for DDL on a replicated object in the trial, where it looks up the name again.  If the
-# name has passed to another object by then, the statement must not be applied to the first one (src/ddl/origin/object.c).
+# name has passed to another object by then, the statement must not be applied to the first one (src/features/ddl/origin/object.c).
 run_case 'subject of trial', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -422,7 +422,7 @@ run_case 'subject of trial', sub {
 };
 
 # The default of a new column is computed for the existing rows with the session's settings.  What its functions set does
-# not reach the text that other nodes get (src/ddl/origin/alter.c).
+# not reach the text that other nodes get (src/features/ddl/origin/alter.c).
 run_case 'settings of new defaults', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -462,7 +462,7 @@ run_case 'settings of new defaults', sub {
 };
 
 # ALTER TABLE is tried as the table's owner.  Its names still mean what they mean to the role that issues it, which runs
-# their functions (src/privileges/owner_privileges.c).
+# their functions (src/features/privileges/owner_privileges.c).
 run_case 'names of issuer', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -544,7 +544,7 @@ run_case 'functions in ddl', sub {
 };
 
 # The default of a new column is computed while the statement is tried.  Its functions read, lock and set sequences as
-# they do in a query (paxos_runs_replicated_ddl() in src/base/trial.c).
+# they do in a query (paxos_runs_replicated_ddl() in src/base/powers.c).
 run_case 'functions in trial', sub {
 	my $c = PaxosCluster->new(nodes => 3);
 	my $leader = $c->leader;

@@ -7,7 +7,7 @@ use PaxosSchema;
 use Test::More;
 
 # An event trigger function that is not SECURITY DEFINER needs no safe search path in PostgreSQL, because it runs as the
-# role that issues the DDL.  That must also hold while the extension acts as a superuser (src/gate/user_code.c).
+# role that issues the DDL.  That must also hold while the extension acts as a superuser (src/features/gate/user_code.c).
 run_case 'event triggers', sub {
 	my $c = shared_cluster(nodes => 1);
 	my $n = $c->node(1);
@@ -148,7 +148,7 @@ run_case 'event trigger veto', sub {
 		$n->sql('DROP EVENT TRIGGER veto');
 	}
 
-	# paxos.setval() sends a command, which does not count as the statement's (src/ddl/origin/retry.c).
+	# paxos.setval() sends a command, which does not count as the statement's (src/features/ddl/origin/retry.c).
 	$n->sql(<<~'END');
 	CREATE SEQUENCE attempts;
 	CREATE FUNCTION conflict() RETURNS event_trigger LANGUAGE plpgsql AS $$BEGIN
@@ -162,7 +162,7 @@ run_case 'event trigger veto', sub {
 	is($n->try('CREATE TABLE later (id int PRIMARY KEY) USING paxos')->{sqlstate}, '00000', 'a statement is retried after such a call in its trial');
 };
 
-# A function does not get the exemptions of an event trigger by its result type (src/gate/user_code.c).
+# A function does not get the exemptions of an event trigger by its result type (src/features/gate/user_code.c).
 run_case 'false event trigger', sub {
 	my $c = shared_cluster(nodes => 1);
 	my $node = $c->node(1);
@@ -183,7 +183,7 @@ run_case 'false event trigger', sub {
 };
 
 # DROP ... CASCADE and DROP OWNED execute parts of their work as other roles.  Event triggers still run as the role that
-# has issued the statement, which can make them use its temporary tables (src/base/trial.c, src/gate/user_code.c).
+# has issued the statement, which can make them use its temporary tables (src/base/powers.c, src/features/gate/user_code.c).
 run_case 'acting for issuer', sub {
 	my $c = shared_cluster(nodes => 1);
 	my ($n) = $c->nodes;
@@ -221,7 +221,7 @@ run_case 'acting for issuer', sub {
 	is(roles_in('fired', "DROP $_ CASCADE", 'app'), 'app', "DROP $_ CASCADE reaches a superuser's table") for 'TYPE doomed', 'FUNCTION indexed';
 };
 
-# An event trigger that is disabled during a statement does not run as another role than the issuer (src/gate/user_code.c).
+# An event trigger that is disabled during a statement does not run as another role than the issuer (src/features/gate/user_code.c).
 run_case 'disabled event trigger', sub {
 	my $c = shared_cluster(nodes => 1);
 	my ($n) = $c->nodes;
@@ -246,7 +246,7 @@ run_case 'disabled event trigger', sub {
 };
 
 # An event trigger that uses an unqualified name can reach a function of the issuing role.  That must not run with our
-# settings (src/gate/user_code.c).
+# settings (src/features/gate/user_code.c).
 run_case 'event triggers and settings', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -288,7 +288,7 @@ run_case 'event triggers and settings', sub {
 	is(($n2->log_since(0) =~ /learner LOG: +default role (\w+)/g)[-1], 'origin', 'the settings for a snapshot end with it');
 };
 
-# An event trigger runs as the issuer of replicated DDL, and does not change its settings (src/gate/event_trigger.c).
+# An event trigger runs as the issuer of replicated DDL, and does not change its settings (src/features/gate/event_trigger.c).
 run_case 'user of event trigger', sub {
 	my ($n, $m) = shared_cluster(nodes => 2)->nodes;
 	$n->sql($_) for 'SELECT paxos_replicate_database()', <<~'SQL';

@@ -6,7 +6,7 @@ use PaxosCluster;
 use PaxosSchema;
 use Test::More;
 
-# A local type cannot make one node skip the renaming of a table (src/ddl/apply/alter.c).
+# A local type cannot make one node skip the renaming of a table (src/features/ddl/apply/alter.c).
 run_case 'rename onto type', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n, $m) = $c->nodes;
@@ -21,7 +21,7 @@ run_case 'rename onto type', sub {
 	is($m->sql('SELECT count(*) FROM renamed'), 0, 'the node waits until the name is free');
 };
 
-# A multirange type has the owner of its range type on all nodes (src/ddl/apply/statement.c), who cannot alter it on one alone.
+# A multirange type has the owner of its range type on all nodes (src/features/ddl/apply/statement.c), who cannot alter it on one alone.
 run_case 'multirange owner', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -49,7 +49,7 @@ run_case 'multirange owner', sub {
 };
 
 # ALTER TYPE ... RENAME ATTRIBUTE ... CASCADE also renames the column of typed tables.  A local one on another node must
-# belong to the owner of the type (src/ddl/apply/object.c).
+# belong to the owner of the type (src/features/ddl/apply/object.c).
 run_case 'local typed table', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -71,7 +71,7 @@ run_case 'local typed table', sub {
 };
 
 # A change of a type reaches the columns of local tables through other types.  A node that has such a table objects,
-# instead of deciding by itself that the command has failed (src/ddl/apply/object.c).
+# instead of deciding by itself that the command has failed (src/features/ddl/apply/object.c).
 run_case 'indirect local users', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -115,7 +115,7 @@ run_case 'indirect local users', sub {
 };
 
 # A temporary view that reads a replicated view does not keep its node from loading a snapshot
-# (src/snapshot/objects.c).
+# (src/features/snapshot/objects.c).
 run_case 'temporary view and snapshot', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -131,7 +131,7 @@ run_case 'temporary view and snapshot', sub {
 };
 
 # PostgreSQL refuses some changes of a table whose row type is in use.  A local user must not make the command fail on
-# its node alone (src/ddl/apply/alter.c, src/ddl/apply/temporary.c).
+# its node alone (src/features/ddl/apply/alter.c, src/features/ddl/apply/temporary.c).
 run_case 'local users of rows', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -175,7 +175,7 @@ run_case 'local users of rows', sub {
 };
 
 # A temporary function that uses a table's row type goes with the table, also if that is dropped along with another
-# object (src/ddl/apply/object.c).
+# object (src/features/ddl/apply/object.c).
 run_case 'dropped with schema', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -212,7 +212,7 @@ run_case 'typed table owner', sub {
 };
 
 # A local table that uses a type is committed while a statement about that type waits for a lock.  A superuser applies
-# ALTER TYPE, which must not cascade to the table (src/ddl/apply/object.c).  Nor may the table decide the result (src/ddl/bindings/impostor.c).
+# ALTER TYPE, which must not cascade to the table (src/features/ddl/apply/object.c).  Nor may the table decide the result (src/features/ddl/bindings/impostor.c).
 run_case 'typed table during wait', sub {
 	my $c = PaxosCluster->new(nodes => 2, conf => "paxos.yield_timeout = '60s'\npaxos.connect_timeout = '20s'");
 	my ($n1, $n2) = $c->nodes;

@@ -6,8 +6,8 @@ use PaxosCluster;
 use PaxosSchema;
 use Test::More;
 
-# Owners and names that a statement or snapshot cannot take for granted (src/ddl/bindings/binding.c, src/ddl/apply/definition.c,
-# src/ddl/apply/names.c, src/snapshot/objects.c).
+# Owners and names that a statement or snapshot cannot take for granted (src/features/ddl/bindings/binding.c, src/features/ddl/apply/definition.c,
+# src/features/ddl/apply/names.c, src/features/snapshot/objects.c).
 run_case 'owners and array names', sub {
 	my $c = shared_cluster(nodes => 3, conf => "paxos.statement_timeout = '6s'");
 	my ($n1, $n2) = $c->nodes;
@@ -111,7 +111,7 @@ run_case 'owners and array names', sub {
 	$c->await_equal;
 };
 
-# What an ordinary role defines does not keep a node from joining (src/snapshot, paxos.table_rest()).
+# What an ordinary role defines does not keep a node from joining (src/features/snapshot, paxos.table_rest()).
 run_case 'snapshot definitions', sub {
 	my %app = (user => 'app');
 	my $TRIGGER = q{RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.a := 7; RETURN NEW; END'};

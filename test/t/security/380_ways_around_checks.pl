@@ -6,7 +6,7 @@ use PaxosCluster;
 use PaxosWire qw(bind_portal execute parse sync_point);
 use Test::More;
 
-# A statement in a function that computes an argument of EXECUTE, or in a deferred trigger, is not an autocommit statement (src/writeset/alone.c).
+# A statement in a function that computes an argument of EXECUTE, or in a deferred trigger, is not an autocommit statement (src/commit/writeset/alone.c).
 # Otherwise a caller could keep the first half of a SECURITY DEFINER function that fails.
 run_case 'execute arguments', sub {
 	my $c = shared_cluster(nodes => 1);
@@ -86,7 +86,7 @@ run_case 'execute arguments', sub {
 	is($n->sql_after_barrier('SELECT count(*) FROM t WHERE id = 4'), 0, 'and its row is rolled back');
 };
 
-# DDL in a function that an autocommit DDL statement calls is not an autocommit statement itself (src/ddl/origin/retry.c).
+# DDL in a function that an autocommit DDL statement calls is not an autocommit statement itself (src/features/ddl/origin/retry.c).
 # Otherwise a caller could keep the first half of a SECURITY DEFINER function that fails.
 run_case 'nested ddl', sub {
 	my $c = shared_cluster(nodes => 1);
@@ -153,7 +153,7 @@ run_case 'views in parallel plans', sub {
 	}
 };
 
-# A COPY that the extension executes itself (src/sequences/copy_defaults.c) checks privileges, and functions in its
+# A COPY that the extension executes itself (src/features/sequences/copy_defaults.c) checks privileges, and functions in its
 # condition gain none.
 run_case 'copy condition', sub {
 	my $c = shared_cluster(nodes => 1);
@@ -208,7 +208,7 @@ run_case 'copy condition', sub {
 	is($n->sql(q{SELECT count(*) FROM visit WHERE page = 'last'}), 1, 'the condition can use the sequence');
 };
 
-# An autocommit statement is certified before its commit, and retried in a subtransaction (src/writeset/repeat.c).
+# An autocommit statement is certified before its commit, and retried in a subtransaction (src/commit/writeset/repeat.c).
 # Users' functions can also run before that subtransaction and after it.  Their changes must be replicated and
 # checked, and the apply worker must not wait for them.
 run_case 'around an attempt', sub {
@@ -294,7 +294,7 @@ run_case 'around an attempt', sub {
 	is($n->sql_after_barrier('SELECT count(*) FROM t WHERE id = 80'), 0, 'and both are rolled back');
 };
 
-# UPDATE calls the functions of the same generated columns as for a local table (src/hooks/generated_columns.c).
+# UPDATE calls the functions of the same generated columns as for a local table (src/entry/hooks/generated_columns.c).
 run_case 'unchanged generated', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n, $m) = $c->nodes;
@@ -401,7 +401,7 @@ run_case 'work at bind', sub {
 	}
 };
 
-# Logical replication does not write to the internal tables (src/guard/logical_target.c).
+# Logical replication does not write to the internal tables (src/features/guard/logical_target.c).
 run_case 'logical target', sub {
 	my $c = PaxosCluster->new(nodes => 1, extension => 0, conf => "max_worker_processes = 16\nwal_retrieve_retry_interval = 200ms");
 	my $other = PaxosCluster->new(nodes => 1, extension => 0, conf => "wal_level = logical\nmax_wal_senders = 6\nmax_replication_slots = 6");

@@ -6,7 +6,7 @@ use PaxosCluster;
 use PaxosDeadlock;
 use Test::More;
 
-# A failed ADD CONSTRAINT quotes no row that SELECT would hide (src/ddl/apply/foreign_key.c, src/ddl/apply/alter.c, src/ddl/origin/retry.c).
+# A failed ADD CONSTRAINT quotes no row that SELECT would hide (src/features/ddl/apply/foreign_key.c, src/features/ddl/apply/alter.c, src/features/ddl/origin/retry.c).
 run_case 'constraint detail', sub {
 	my $c = shared_cluster(nodes => 1);
 	my $n = $c->node(1);
@@ -35,7 +35,7 @@ run_case 'constraint detail', sub {
 };
 
 # The error that is remembered under a request ID shows no value to a role that cannot read the table
-# (src/tables/readable.c).
+# (src/formats/tables/readable.c).
 run_case 'remembered errors', sub {
 	my $c = shared_cluster(nodes => 1);
 	my $n = $c->node(1);
@@ -60,7 +60,7 @@ run_case 'remembered errors', sub {
 	}
 };
 
-# RETURNING of a single-row statement cannot fail after the slot because of a stored value (src/keyed/scan.c).
+# RETURNING of a single-row statement cannot fail after the slot because of a stored value (src/features/keyed/scan.c).
 run_case 'returning hidden columns', sub {
 	my $c = shared_cluster(nodes => 1);
 	my $n = $c->await_leader;
@@ -89,7 +89,7 @@ run_case 'returning hidden columns', sub {
 	is($n->sql(q{UPDATE item SET many = '{1}', two = '(2,2)' WHERE id = 3 RETURNING *}), '3|{1}|0|(2,2)', 'the row can be corrected');
 };
 
-# The error about a value that cannot be replicated does not quote it (src/values/value_check.c).
+# The error about a value that cannot be replicated does not quote it (src/formats/values/value_check.c).
 run_case 'unreadable hidden value', sub {
 	my $c = shared_cluster(nodes => 1);
 	my $n = $c->await_leader;
@@ -121,7 +121,7 @@ run_case 'unreadable hidden value', sub {
 };
 
 # The owner of a type can make another role's index be rebuilt.  If that fails, it sees no key that it may not read
-# (src/gate/origin.c).
+# (src/features/gate/origin.c).
 run_case 'keys in rebuild errors', sub {
 	my $c = shared_cluster(nodes => 1);
 	my ($n1) = $c->nodes;
@@ -144,7 +144,7 @@ run_case 'keys in rebuild errors', sub {
 	unlike($failed->{err}, qr/secret/, 'without showing the key either');
 };
 
-# A hidden column stays hidden if it is dropped while paxos_txn() formats its result (src/tables/readable.c).
+# A hidden column stays hidden if it is dropped while paxos_txn() formats its result (src/formats/tables/readable.c).
 run_case 'dropped during answer', sub {
 	my $c = shared_cluster(nodes => 1, conf => "log_min_messages = error\n");
 	my ($n) = $c->nodes;
@@ -182,7 +182,7 @@ run_case 'dropped during answer', sub {
 	$session->close;
 };
 
-# The nesting limit applies to what PostgreSQL evaluates, and its check reveals nothing (src/values/nesting.c).
+# The nesting limit applies to what PostgreSQL evaluates, and its check reveals nothing (src/formats/values/nesting.c).
 run_case 'skipped conditions', sub {
 	my $c = shared_cluster(nodes => 2);
 	my $node = $c->node(1);
@@ -220,7 +220,7 @@ run_case 'skipped conditions', sub {
 	}
 };
 
-# An error does not quote a hidden column that has been dropped since the command failed (src/tables/readable.c).
+# An error does not quote a hidden column that has been dropped since the command failed (src/formats/tables/readable.c).
 run_case 'dropped before error', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n, $m) = $c->nodes;
@@ -256,7 +256,7 @@ run_case 'dropped before error', sub {
 	$session->close;
 };
 
-# What only a consensus table evaluates does not quote hidden values (src/tables/fixed_rows.c, src/row_locks/lock_key.c).
+# What only a consensus table evaluates does not quote hidden values (src/formats/tables/fixed_rows.c, src/features/row_locks/lock_key.c).
 run_case 'quiet evaluations', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n) = $c->nodes;

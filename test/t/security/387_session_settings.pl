@@ -37,7 +37,7 @@ run_case 'settings and checks', sub {
 		'23503', qr/foreign key/, 'the violation is found', user => 'app');
 };
 
-# Some minor releases of PostgreSQL print the field of EXTRACT without quotes.  It never becomes part of a statement (src/ddl/bindings/reparse.c).
+# Some minor releases of PostgreSQL print the field of EXTRACT without quotes.  It never becomes part of a statement (src/features/ddl/bindings/reparse.c).
 run_case 'extract field', sub {
 	my $c = shared_cluster(nodes => 1);
 	$c->await_leader;
@@ -78,7 +78,7 @@ run_case 'extract field', sub {
 };
 
 # A definition that the issuing session creates again from its text does not depend on the session's settings, for which
-# the owner of the database can set defaults (src/ddl/deparse/query.c).
+# the owner of the database can set defaults (src/features/ddl/deparse/query.c).
 run_case 'settings of copied definitions', sub {
 	my $c = shared_cluster(nodes => 1);
 	my $n = $c->node(1);
@@ -91,7 +91,7 @@ run_case 'settings of copied definitions', sub {
 		'2|1', 'with the same expressions');
 };
 
-# SET search_path FROM CURRENT keeps its meaning on all nodes, however the path is spelled (src/ddl/deparse/function.c).
+# SET search_path FROM CURRENT keeps its meaning on all nodes, however the path is spelled (src/features/ddl/deparse/function.c).
 run_case 'path from current', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -128,7 +128,7 @@ run_case 'path from current', sub {
 	is($c->same_everywhere('SELECT empty()', 'an empty path'), '{}', '... stays empty');
 };
 
-# quote_all_identifiers does not affect the result of a command (paxos_object_name() in src/tables/object.c).
+# quote_all_identifiers does not affect the result of a command (paxos_object_name() in src/formats/tables/object.c).
 run_case 'quoted identifiers', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -145,7 +145,7 @@ run_case 'quoted identifiers', sub {
 	is($n2->sql_after_barrier(q{SELECT paxos_sequence_mode('r'), enum_range(NULL::e)}), 'interleaved|{a,b}', 'the other node has applied them');
 };
 
-# Some functions and operators of PostgreSQL's own extensions depend on the session.  No other node evaluates them (src/values/contrib.c).
+# Some functions and operators of PostgreSQL's own extensions depend on the session.  No other node evaluates them (src/formats/values/contrib.c).
 run_case 'contrib functions', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;

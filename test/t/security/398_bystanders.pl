@@ -70,7 +70,7 @@ run_case 'readers of leases', sub {
 		$session->close;
 	}
 
-	# Nor does the trial on the origin wait for them, with everybody else behind it (src/ddl/trial/effect.c).
+	# Nor does the trial on the origin wait for them, with everybody else behind it (src/features/ddl/trial/effect.c).
 	for my $ddl ('DROP TABLE s.t', 'DROP SCHEMA s CASCADE')
 	{
 		$n1->sql("DROP SCHEMA IF EXISTS s CASCADE; CREATE SCHEMA s; $table", user => 'bob');
@@ -101,7 +101,7 @@ run_case 'readers of leases', sub {
 };
 
 # A session that ignores the learner's cancel does not get those of other roles terminated, and a role
-# cannot keep the learner out with new sessions (src/session/blockers.c).  Locks are local, so that DDL does not wait for them.
+# cannot keep the learner out with new sessions (src/log/session/blockers.c).  Locks are local, so that DDL does not wait for them.
 run_case 'bystanders', sub {
 	my $c = shared_cluster(nodes => 2, conf => 'paxos.row_locks = local');
 	my ($n1, $n2) = $c->nodes;

@@ -8,7 +8,7 @@ use PaxosExtensions qw(create_local_extension keep_extensions_local);
 use PaxosSchema;
 use Test::More;
 
-# The CREATE privilege on schema paxos lets no role put an object of any kind there (src/guard/install.c).
+# The CREATE privilege on schema paxos lets no role put an object of any kind there (src/features/guard/install.c).
 run_case 'reserved schema', sub {
 	my $c = shared_cluster(nodes => 1);
 	my $n = $c->await_leader;
@@ -26,7 +26,7 @@ run_case 'reserved schema', sub {
 };
 
 # An extension is not put into a schema that a third role has created under the same name on another node, and from
-# which that role could drop it (src/ddl/origin/members.c).
+# which that role could drop it (src/features/ddl/origin/members.c).
 run_case 'extension schema', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -46,7 +46,7 @@ run_case 'extension schema', sub {
 	is($n2->sql(q{SELECT count(*) FROM pg_extension WHERE extnamespace = 'shared'::regnamespace}), 1, 'gets it');
 };
 
-# Emptying the extension's schema leaves nothing of other roles in it (src/extensions/schema.c).
+# Emptying the extension's schema leaves nothing of other roles in it (src/features/extensions/schema.c).
 run_case 'emptied schema', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n) = $c->nodes;
@@ -187,7 +187,7 @@ run_case 'borrowed privileges', sub {
 	$c->same_everywhere('SELECT count(*) FROM y', 'the view is created when the type is there');
 };
 
-# A role that has lost an extension does not keep it on another node (src/extensions/owner.c).
+# A role that has lost an extension does not keep it on another node (src/features/extensions/owner.c).
 run_case 'extension owner', sub {
 	my $c = shared_cluster(nodes => 3);
 	$c->await_followers;
@@ -231,7 +231,7 @@ run_case 'extension owner', sub {
 };
 
 # A role can add its own objects to its extension on one node.  Moving the extension does not put them into a schema
-# that is closed to the role (src/extensions/apply.c, src/extensions/snapshot.c).
+# that is closed to the role (src/features/extensions/apply.c, src/features/extensions/snapshot.c).
 run_case 'moved extension', sub {
 	my $c = shared_cluster(nodes => 3);
 	my ($n1, $n2) = $c->nodes;
@@ -284,7 +284,7 @@ run_case 'moved extension', sub {
 };
 
 # Nodes call each other's functions by name.  If a member's database has lost the extension, its owner can create
-# functions of those names, which must not run as the nodes' role (src/net/login.c, src/guard/install.c).
+# functions of those names, which must not run as the nodes' role (src/log/net/login.c, src/features/guard/install.c).
 run_case 'member without extension', sub {
 	my $c = shared_cluster(nodes => 3, database => 'app');
 	my ($n1, $n2, $n3) = $c->nodes;

@@ -6,7 +6,7 @@ use PaxosCluster;
 use Test::More;
 
 # A trigger in a sweeper has the settings of the server's command line, even those that the superuser has
-# replaced for itself (src/leases/sweeper.c).
+# replaced for itself (src/features/leases/sweeper.c).
 run_case 'server arguments', sub {
 	my $c = shared_cluster(nodes => 1);
 	my ($n) = $c->nodes;
@@ -29,7 +29,7 @@ run_case 'server arguments', sub {
 };
 
 # A cascade makes one sweeper run the code of two owners.  Neither gets the identity of the other, nor leaves anything in the caches
-# that the other would execute (src/leases/cascade.c).
+# that the other would execute (src/features/leases/cascade.c).
 run_case 'owners in one sweeper', sub {
 	my $c = shared_cluster(nodes => 1);
 	$c->await_leader;

@@ -7,7 +7,7 @@ use PaxosSchema;
 use Test::More;
 
 # A privilege that was passed on keeps its grantor on a node that joins, so that REVOKE ... CASCADE removes it there,
-# too (src/privileges/snapshot.c).
+# too (src/features/privileges/snapshot.c).
 run_case 'snapshot grantors', sub {
 	my $c = shared_cluster(nodes => 1);
 	my ($n1) = $c->nodes;
@@ -53,7 +53,7 @@ run_case 'snapshot grantors', sub {
 	is($n2->sql("SELECT $privilege{$_}"), 'f', "$_: also on the new node") for sort keys %privilege;
 };
 
-# A local user cannot go on calling a dropped function after a rejoin (src/admin/leave.c).
+# A local user cannot go on calling a dropped function after a rejoin (src/entry/admin/leave.c).
 run_case 'rejoin definer', sub {
 	my $c = shared_cluster(nodes => 3);
 	$c->await_followers;
@@ -89,7 +89,7 @@ run_case 'rejoin definer', sub {
 };
 
 # A snapshot leaves exactly the privileges of its source, also those that GRANT and REVOKE cannot produce or undo
-# (src/tables/acl.c, src/privileges/snapshot.c).
+# (src/formats/tables/acl.c, src/features/privileges/snapshot.c).
 run_case 'stale privileges', sub {
 	my $c = shared_cluster(nodes => 3);
 	$c->await_followers;
@@ -150,7 +150,7 @@ run_case 'stale privileges', sub {
 };
 
 # A trigger function that a snapshot creates does not get the default privileges of the superuser who loads it
-# (src/snapshot/functions.c).  A view that stays gets the column defaults of the source (snapshot/objects.c).
+# (src/features/snapshot/functions.c).  A view that stays gets the column defaults of the source (snapshot/objects.c).
 run_case 'defaults in snapshots', sub {
 	my $c = shared_cluster(nodes => 3);
 	$c->await_followers;
@@ -207,7 +207,7 @@ run_case 'public privileges', sub {
 	is($renamed->sql('SELECT count(*) FROM paxos.objects'), 1, 'a renamed one is converted');
 };
 
-# A node that skips DROP SCHEMA public does not keep the privileges on it (src/snapshot/objects.c).
+# A node that skips DROP SCHEMA public does not keep the privileges on it (src/features/snapshot/objects.c).
 run_case 'dropped public', sub {
 	my $c = PaxosCluster->new(nodes => 3, form => 0);
 	for my $node ($c->nodes)

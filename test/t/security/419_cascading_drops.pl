@@ -5,7 +5,7 @@ use PaxosCases;
 use PaxosCluster;
 use Test::More;
 
-# paxos_leave_cluster() drops the consensus tables, whatever their names lead to by then (src/admin/leave.c).
+# paxos_leave_cluster() drops the consensus tables, whatever their names lead to by then (src/entry/admin/leave.c).
 run_case 'leave by oid', sub {
 	my $c = shared_cluster(nodes => 1, conf => "paxos.yield_timeout = 60s\n");
 	my $n = $c->await_leader;
@@ -25,7 +25,7 @@ run_case 'leave by oid', sub {
 		'heap', 'only the local table is left');
 };
 
-# Local objects do not make a statement do more on one node than on the others (src/ddl/apply/definition.c, object.c).
+# Local objects do not make a statement do more on one node than on the others (src/features/ddl/apply/definition.c, object.c).
 run_case 'cascade to extension', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -56,7 +56,7 @@ run_case 'cascade to extension', sub {
 };
 
 # DROP SCHEMA of a local schema drops replicated objects only if the schema has the same name and owner after it has been
-# locked (src/ddl/origin/drop.c).
+# locked (src/features/ddl/origin/drop.c).
 run_case 'drop changed schema', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -119,7 +119,7 @@ run_case 'drop changed schema', sub {
 };
 
 # A DROP can wait for a lock after it has checked the owner of an object, or has found what depends on it.  It must not
-# drop what has been taken out of its reach meanwhile (src/ddl/origin/drop.c, src/ddl/origin/cascade.c).
+# drop what has been taken out of its reach meanwhile (src/features/ddl/origin/drop.c, src/features/ddl/origin/cascade.c).
 run_case 'owner changes during drop', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -179,7 +179,7 @@ run_case 'owner changes during drop', sub {
 };
 
 # DROP ... CASCADE can wait for another role's type or view.  It must not drop a part that has meanwhile got the name of the
-# one that depended on the object (src/ddl/origin/cascade.c).
+# one that depended on the object (src/features/ddl/origin/cascade.c).
 run_case 'cascade to changed parts', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -218,7 +218,7 @@ run_case 'cascade to changed parts', sub {
 };
 
 # DROP OWNED and REASSIGN OWNED run a statement for each replicated object.  The owner of the argument types of a function
-# or operator exchanges their names meanwhile.  The statement must not reach another role's overload (src/roles/owned.c).
+# or operator exchanges their names meanwhile.  The statement must not reach another role's overload (src/features/roles/owned.c).
 run_case 'owned overloads', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;

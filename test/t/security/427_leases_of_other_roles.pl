@@ -117,7 +117,7 @@ run_case 'limit of other role', sub {
 };
 
 # An exiting session cannot be canceled or terminated.  So it must not wait for the log while it drops its temporary
-# objects, whatever paxos.fence is set to (src/leases/fence.c).
+# objects, whatever paxos.fence is set to (src/features/leases/fence.c).
 run_case 'fence at exit', sub {
 	my ($n) = shared_cluster(nodes => 1, conf => 'autovacuum = off')->nodes;
 	$n->sql('CREATE ROLE app LOGIN');

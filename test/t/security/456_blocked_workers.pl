@@ -5,7 +5,7 @@ use PaxosCases;
 use PaxosCluster;
 use Test::More;
 
-# A write set does not rely on table locks that its transaction has lost (src/writeset/cursor_locks.c, restart.c).
+# A write set does not rely on table locks that its transaction has lost (src/commit/writeset/cursor_locks.c, restart.c).
 run_case 'lost table locks', sub {
 	my $c = shared_cluster(nodes => 2);
 	my $node = $c->node(1);
@@ -74,7 +74,7 @@ run_case 'lost table locks', sub {
 	$session->close;
 };
 
-# An update that makes an index entry large compresses its other columns, too (src/indexes/entry.c).  To the heap
+# An update that makes an index entry large compresses its other columns, too (src/features/indexes/entry.c).  To the heap
 # that is a change of the key, which conflicts with FOR KEY SHARE.  The apply worker does not wait for such a lock.
 run_case 'recompressed key', sub {
 	my $c = shared_cluster(nodes => 2);
@@ -97,7 +97,7 @@ run_case 'recompressed key', sub {
 	$c->await_equal;
 };
 
-# The lock on a new name delays only DDL that could take the same name (src/table_locks/object_lock.c).
+# The lock on a new name delays only DDL that could take the same name (src/features/table_locks/object_lock.c).
 run_case 'locks on names', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -129,7 +129,7 @@ run_case 'locks on names', sub {
 	is($holder->query('COMMIT'), '', 'the first role commits');
 };
 
-# COMMENT from another node does not make a node wait for a local lock like that of VACUUM (src/ddl/apply/alter.c).
+# COMMENT from another node does not make a node wait for a local lock like that of VACUUM (src/features/ddl/apply/alter.c).
 run_case 'comment on locked table', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -317,7 +317,7 @@ run_case 'lock wait in commit', sub {
 	like($n1->log_since(0), qr/terminating process $holder->{pid}, which blocks the commit of process $explained->{pid}/, 'because the holder is ended');
 };
 
-# Overlapping transactions that share a row lock do not keep the learner from the row (src/session/row_priority.c).
+# Overlapping transactions that share a row lock do not keep the learner from the row (src/log/session/row_priority.c).
 # Locks are local, so that the writer does not wait for them.
 run_case 'shared row locks', sub {
 	my $c = shared_cluster(nodes => 2, conf => "paxos.yield_timeout = 1min\npaxos.read_consistency = local\npaxos.row_locks = local\n");

@@ -7,7 +7,7 @@ use PaxosFailing qw(await_free await_stuck cure failing_cluster inject poison);
 use Test::More;
 
 # An attempt of an autocommit statement skips the permission hooks, which have seen the statement already
-# (src/writeset/repeat.c).  Queries that run while its executor starts, as for partition pruning, must pass them.
+# (src/commit/writeset/repeat.c).  Queries that run while its executor starts, as for partition pruning, must pass them.
 run_case 'executor start hooks', sub {
 	my $c = shared_cluster(nodes => 1);
 	my $n = $c->node(1);
@@ -479,7 +479,7 @@ run_case 'request ids', sub {
 	is($n->sql("SELECT count(*) FROM pg_stats s WHERE s::text ~ '$id'", user => 'auditor'), 0, 'nor in pg_stats');
 };
 
-# No row that a writer can store keeps the readers of a change feed from reading on (src/values/row_json.c).
+# No row that a writer can store keeps the readers of a change feed from reading on (src/formats/values/row_json.c).
 run_case 'unreadable changes', sub {
 	my $c = PaxosCluster->new(nodes => 1, initdb => ['--encoding=SQL_ASCII']);
 	my ($n) = $c->nodes;

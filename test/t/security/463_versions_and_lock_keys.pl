@@ -7,7 +7,7 @@ use PaxosCluster;
 use Test::More;
 use Time::HiRes qw(time);
 
-# A row version is a digest of the whole row, so it is for roles that can read the whole row (hooks/row_digest.c).
+# A row version is a digest of the whole row, so it is for roles that can read the whole row (row_version/row_digest.c).
 run_case 'xmin of hidden columns', sub {
 	my $c = shared_cluster(nodes => 1);
 	my $n = $c->node(1);
@@ -48,7 +48,7 @@ run_case 'xmin of hidden columns', sub {
 	is(as_clerk(q{INSERT INTO whole VALUES (1, 'x') ON CONFLICT (id) DO UPDATE SET v = 'x' RETURNING xmin}), $version, 'and with ON CONFLICT');
 };
 
-# A query with xmin is searched for uses of a version as a transaction ID (hooks/row_version.c).  That must not keep
+# A query with xmin is searched for uses of a version as a transaction ID (row_version/row_version.c).  That must not keep
 # its locks from the learner for good.
 run_case 'xmin in long query', sub {
 	my $c = shared_cluster(nodes => 1);
@@ -77,7 +77,7 @@ run_case 'xmin in long query', sub {
 	is($n->try('SELECT * FROM deep_version(3)')->{out}, $n->sql('SELECT xmin FROM t'), 'and finds xmin there');
 };
 
-# Sessions that want the same row queue for a lock that every role sees in pg_locks (src/row_locks/queue.c).
+# Sessions that want the same row queue for a lock that every role sees in pg_locks (src/features/row_locks/queue.c).
 # Its number tells nothing about the row's key, and no key of another table has the same.
 run_case 'row queue keys', sub {
 	my $c = shared_cluster(nodes => 1);
@@ -159,7 +159,7 @@ run_case 'rejected copy', sub {
 	like($committed, qr/40001/, 'and then it does');
 };
 
-# Whether row versions are refused does not depend on the rows that a view hides (hooks/row_digest.c).
+# Whether row versions are refused does not depend on the rows that a view hides (row_version/row_digest.c).
 run_case 'xmin behind barrier', sub {
 	my $c = shared_cluster(nodes => 1);
 	my $n = $c->node(1);
@@ -208,7 +208,7 @@ run_case 'xmin behind barrier', sub {
 };
 
 # A statement locks no rows of a table that it only reads, even if that is the only scan of an UPDATE or DELETE
-# (src/reads/point_read.c, src/row_locks/queue.c).
+# (src/features/reads/point_read.c, src/features/row_locks/queue.c).
 run_case 'rows below a view', sub {
 	my $c = shared_cluster(nodes => 1);
 	my $n = $c->await_leader;
@@ -239,7 +239,7 @@ run_case 'rows below a view', sub {
 };
 
 # While a dump is restored, setval() moves on past the rows that an interleaved sequence is about to run into
-# (src/sequences/follow.c).  Any role can make its session look like a restore, and must not
+# (src/features/sequences/follow.c).  Any role can make its session look like a restore, and must not
 # learn in that way which numbers are in a table that it cannot read.
 run_case 'sequence probe', sub {
 	my $c = shared_cluster(nodes => 1, conf => 'paxos.sequences = interleaved');
@@ -341,7 +341,7 @@ run_case 'chosen lock keys', sub {
 	is(outcome(digest($open, -1), 'INSERT INTO open VALUES (7)'), '00000', 'nor all of its own');
 };
 
-# A role cannot choose a lock whose waiters keep those of another role's lock from being woken (src/leases/lock_wait.c).
+# A role cannot choose a lock whose waiters keep those of another role's lock from being woken (src/features/leases/lock_wait.c).
 run_case 'lock namesake', sub {
 	# As a lock for paxos.connection_lock, this has the same hash_bytes_extended() as "leader".
 	my $NAMESAKE = 'xxxxxxxxxxxxxxxxxx]D;lvW=?PP{B';

@@ -6,7 +6,7 @@ use PaxosCluster;
 use PaxosSchema;
 use Test::More;
 
-# The row filter of a publication cannot keep a consensus table from being dropped (src/hooks/dependents.c).
+# The row filter of a publication cannot keep a consensus table from being dropped (src/entry/hooks/dependents.c).
 run_case 'filter names table', sub {
 	my $c = shared_cluster(nodes => 1);
 	my $node = $c->node(1);
@@ -16,7 +16,7 @@ run_case 'filter names table', sub {
 	is($node->try('ALTER TABLE later SET ACCESS METHOD paxos')->{sqlstate}, '2BP01', 'a table that a filter names is not converted');
 };
 
-# A partition of a consensus table cannot be in a temporary schema, where no node could create it (src/ddl/origin/partition.c).
+# A partition of a consensus table cannot be in a temporary schema, where no node could create it (src/features/ddl/origin/partition.c).
 run_case 'temporary partition', sub {
 	my $c = shared_cluster(nodes => 1);
 	my $n = $c->node(1);
@@ -31,7 +31,7 @@ run_case 'temporary partition', sub {
 };
 
 # Nothing can depend on a consensus table by way of a temporary function.  DROP TABLE would cascade to it, and the node
-# would wait for its lock (src/hooks/dependents.c).
+# would wait for its lock (src/entry/hooks/dependents.c).
 run_case 'temporary function users', sub {
 	my $c = shared_cluster(nodes => 1);
 	my $n = $c->node(1);
@@ -51,7 +51,7 @@ run_case 'temporary function users', sub {
 	is($n->try(q{SET statement_timeout = '10s'; DROP TABLE t})->{err}, '', 'the table can be dropped');
 };
 
-# Temporary relations are recognized by their schema, too, and do not come to depend on a consensus table (src/hooks/dependents.c).
+# Temporary relations are recognized by their schema, too, and do not come to depend on a consensus table (src/entry/hooks/dependents.c).
 run_case 'temporary relations', sub {
 	my ($n) = shared_cluster(nodes => 1)->nodes;
 	$n->sql('CREATE ROLE app LOGIN; CREATE TABLE t (v int) USING paxos; CREATE INDEX i ON t (v)');
@@ -65,7 +65,7 @@ run_case 'temporary relations', sub {
 };
 
 # A role without privileges on a consensus table cannot make a local object depend on it.  The node that had such an
-# object would refuse DDL that the others apply (src/hooks/dependents.c).
+# object would refuse DDL that the others apply (src/entry/hooks/dependents.c).
 run_case 'local dependents', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n, $other) = $c->nodes;
@@ -119,7 +119,7 @@ run_case 'local dependents', sub {
 };
 
 # A replicated sequence cannot be linked to a relation on one node, nor get another owner or schema there together with
-# a local table (src/ddl/origin/object_statement.c, src/hooks/dependents.c).
+# a local table (src/features/ddl/origin/object_statement.c, src/entry/hooks/dependents.c).
 run_case 'sequence of local table', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -157,7 +157,7 @@ run_case 'sequence of local table', sub {
 	  for $c->nodes;
 };
 
-# What names an index or a sequence of a consensus table counts as a user of the table (src/ddl/catalog/object_use.c).
+# What names an index or a sequence of a consensus table counts as a user of the table (src/features/ddl/catalog/object_use.c).
 run_case 'users of indexes and sequences', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -211,8 +211,8 @@ run_case 'users of indexes and sequences', sub {
 };
 
 # A role cannot stop the node on which it issues DDL, or change a consensus table there alone: by the names in an ATTACH
-# PARTITION that makes its parent local (src/ddl/origin/alter.c), or by lacking a privilege there (src/privileges/owner_privileges.c).
-# Nor can it keep nodes from joining with the language of a trigger function (src/snapshot/functions.c).
+# PARTITION that makes its parent local (src/features/ddl/origin/alter.c), or by lacking a privilege there (src/features/privileges/owner_privileges.c).
+# Nor can it keep nodes from joining with the language of a trigger function (src/features/snapshot/functions.c).
 run_case 'origin of partitioned table', sub {
 	my $c = shared_cluster(nodes => 2, conf => "paxos.statement_timeout = 20s\n");
 	my ($n1, $n2) = $c->nodes;
@@ -296,7 +296,7 @@ run_case 'origin of partitioned table', sub {
 	is($new->try('INSERT INTO b.c VALUES (1)')->{sqlstate}, $n1->try('INSERT INTO b.c VALUES (1)')->{sqlstate}, 'it has the function in the other language');
 };
 
-# What a temporary table may do with the sequence of a consensus table (src/ddl/apply/temporary.c).
+# What a temporary table may do with the sequence of a consensus table (src/features/ddl/apply/temporary.c).
 run_case 'temporary users of sequences', sub {
 	my $c = shared_cluster(nodes => 3);
 	my ($n1, $n2) = $c->nodes;
@@ -330,7 +330,7 @@ run_case 'temporary users of sequences', sub {
 	$guest->close;
 };
 
-# A trigger of a consensus table cannot call a temporary function, which no other node can create (src/ddl/origin/trigger.c).
+# A trigger of a consensus table cannot call a temporary function, which no other node can create (src/features/ddl/origin/trigger.c).
 run_case 'temporary trigger function', sub {
 	my $c = PaxosCluster->new(nodes => 2);
 	my ($n, $other) = $c->nodes;
@@ -414,7 +414,7 @@ run_case 'local business', sub {
 };
 
 # A local object cannot depend on the TOAST table of a consensus table or an internal one.  Its node alone would refuse to rewrite the table, or to
-# load a snapshot (src/hooks/dependents.c).  Nor can a lock on the latter stop the node.
+# load a snapshot (src/entry/hooks/dependents.c).  Nor can a lock on the latter stop the node.
 run_case 'toast dependents', sub {
 	my $c = PaxosCluster->new(nodes => 1);
 	$c->await_leader;
@@ -441,7 +441,7 @@ run_case 'toast dependents', sub {
 	like($n->sql('SELECT message FROM paxos_conversion_obstacles()'), qr/would depend on consensus table "own"/, '... also with its database');
 	$session->close;
 
-	# ---- locks (src/session/unblock.c) ----
+	# ---- locks (src/log/session/unblock.c) ----
 
 	$n->sql('GRANT pg_read_all_data TO guest');
 	my $of_log = $n->sql(q{SELECT reltoastrelid::regclass FROM pg_class WHERE oid = 'paxos.log_entry'::regclass});

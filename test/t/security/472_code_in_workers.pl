@@ -9,7 +9,7 @@ use PaxosSchema;
 use Test::More;
 
 # A transaction's rows can be sent by another role than the one that has written them.  No constraint of a domain runs
-# a user's function then, even if it was added after earlier rows were sent (src/session/send_parts.c).
+# a user's function then, even if it was added after earlier rows were sent (src/log/session/send_parts.c).
 run_case 'sender of rows', sub {
 	my $c = shared_cluster(nodes => 1);
 	my ($n) = $c->nodes;
@@ -195,7 +195,7 @@ run_case 'code on every node', sub {
 	$n2->fails('SELECT NULL::checked', '23514', qr/check/, 'as is CHECK');
 };
 
-# Values are read back without users' functions, whoever stores or sends the rows (src/values/value_check.c).
+# Values are read back without users' functions, whoever stores or sends the rows (src/formats/values/value_check.c).
 run_case 'values read back', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n) = $c->nodes;
@@ -246,7 +246,7 @@ run_case 'values read back', sub {
 };
 
 # PostgreSQL's parallel workers would not inherit the limits on users' functions, so replicated DDL and snapshots use none
-# (src/base/worker_settings.c), except for a B-tree that calls no such function (src/indexes/parallel_build.c).
+# (src/base/worker_settings.c), except for a B-tree that calls no such function (src/features/indexes/parallel_build.c).
 run_case 'parallel index builds', sub {
 	my $c = shared_cluster(nodes => 2, conf => "log_min_messages = debug1\n");
 	my ($n1, $n2) = $c->nodes;
@@ -300,7 +300,7 @@ run_case 'parallel index builds', sub {
 };
 
 # Code of an ordinary role never runs as a superuser, nor in a worker, however its DDL is tried,
-# replicated, verified or copied in a snapshot (src/base/trial.c, src/gate/user_code.c).
+# replicated, verified or copied in a snapshot (src/base/powers.c, src/features/gate/user_code.c).
 run_case 'user code', sub {
 	my $c = shared_cluster(nodes => 3, conf => "paxos.statement_timeout = 30s\npaxos.log_retention_slots = 0\n");
 	my ($n1, $n2, $n3) = $c->nodes;
@@ -402,7 +402,7 @@ run_case 'user code', sub {
 	CREATE FUNCTION looks_harmless() RETURNS int LANGUAGE plpgsql IMMUTABLE AS 'BEGIN RETURN public.meddle(); END';
 	END
 	$n1->fails('ALTER TABLE childplain ADD COLUMN n int DEFAULT looks_harmless()',
-		'0A000', qr/cannot execute ALTER TABLE in a function/, 'a default cannot alter tables behind the guard', %app);
+		'0A000', qr/cannot execute ALTER TABLE in a function/, 'a default cannot alter tables behind the dispatcher', %app);
 	only_as_author('so nothing is added that a superuser would parse');
 
 	$_->sql(<<~'END') for $c->nodes;
@@ -503,7 +503,7 @@ run_case 'user code', sub {
 };
 
 # A node that loads a snapshot executes no function of an ordinary role, not even for the script of an extension
-# (src/gate/user_code.c), and ignores the settings of the database's owner.
+# (src/features/gate/user_code.c), and ignores the settings of the database's owner.
 run_case 'snapshot code', sub {
 	# A copy of the installation, with an extension whose script is careless about overloads.
 	my $stage = $PaxosCluster::BINDIR =~ s{/usr/.*}{}r;

@@ -7,7 +7,7 @@ use PaxosSchema;
 use Test::More;
 
 # A default that calls nextval() does not affect a replicated object of another role that merely has the same name as its
-# argument (src/ddl/apply/alter.c).
+# argument (src/features/ddl/apply/alter.c).
 run_case 'nextval namesake', sub {
 	my $c = shared_cluster(nodes => 1);
 	my $n = $c->node(1);
@@ -18,7 +18,7 @@ run_case 'nextval namesake', sub {
 	is($n->sql(q{SELECT paxos_sequence_mode('public.parameters')}), 'ordered', 'the sequence is still replicated');
 };
 
-# No column can have a name that stands for a dropped column in a snapshot (src/ddl/deparse/table_rules.c).
+# No column can have a name that stands for a dropped column in a snapshot (src/features/ddl/deparse/table_rules.c).
 run_case 'dropped column name', sub {
 	my $c = shared_cluster(nodes => 1);
 	my $n = $c->node(1);
@@ -35,7 +35,7 @@ run_case 'dropped column name', sub {
 	is($app->query($_), '', "allowed: $_") for 'ALTER TABLE t DROP a', 'ALTER TABLE t ADD b int';
 };
 
-# A default that calls nextval() on a null value names no sequence (src/ddl/apply/alter.c).
+# A default that calls nextval() on a null value names no sequence (src/features/ddl/apply/alter.c).
 run_case 'null sequence', sub {
 	my $c = shared_cluster(nodes => 1);
 	my $n = $c->node(1);
@@ -45,7 +45,7 @@ run_case 'null sequence', sub {
 };
 
 # Trial runs of DDL and the load of a snapshot create objects that are never committed.  No role can make them
-# fail by taking their names (src/ddl/trial/scratch_name.c).
+# fail by taking their names (src/features/ddl/trial/scratch_name.c).
 run_case 'scratch names', sub {
 	my $c = shared_cluster(nodes => 1);
 	my $n = $c->node(1);
@@ -112,7 +112,7 @@ run_case 'scratch names', sub {
 	is($new->sql('SELECT state, last_error FROM paxos.snapshot_progress'), 'loaded|', 'a new node loads a snapshot');
 };
 
-# An unportable definition that a table has already does not keep it from being altered (src/ddl/deparse/suspect.c).
+# An unportable definition that a table has already does not keep it from being altered (src/features/ddl/deparse/suspect.c).
 run_case 'unportable definition', sub {
 	my $c = shared_cluster(nodes => 1);
 	$c->await_leader;
@@ -190,7 +190,7 @@ run_case 'names in ddl', sub {
 		'id', 'a name is free if the statement drops its holder');
 };
 
-# The generated names of sequences do not keep a node from creating a table (src/ddl/apply/create_table.c).
+# The generated names of sequences do not keep a node from creating a table (src/features/ddl/apply/create_table.c).
 run_case 'names of sequences', sub {
 	my %app = (user => 'app');
 	my $c = shared_cluster(nodes => 2);
@@ -236,7 +236,7 @@ run_case 'names of sequences', sub {
 };
 
 # Each node names the sequence of a column itself.  A definition that names one is not bound to another role's sequence
-# on a node where that has the name (src/ddl/bindings/named_sequences.c).
+# on a node where that has the name (src/features/ddl/bindings/named_sequences.c).
 run_case 'sequence with other name', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -258,7 +258,7 @@ run_case 'sequence with other name', sub {
 };
 
 # PostgreSQL names the triggers of constraints by their OIDs, which differ between nodes.  Replicated DDL cannot use
-# such a name (src/ddl/origin/trigger.c).
+# such a name (src/features/ddl/origin/trigger.c).
 run_case 'system trigger names', sub {
 	my $c = PaxosCluster->new(nodes => 2);
 	my ($n, $other) = $c->nodes;
@@ -285,7 +285,7 @@ run_case 'system trigger names', sub {
 };
 
 # A replicated definition cannot name an object by an OID, which means something else on each node
-# (src/ddl/bindings/reparse.c).
+# (src/features/ddl/bindings/reparse.c).
 run_case 'numbers as names', sub {
 	my $c = PaxosCluster->new(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -317,7 +317,7 @@ run_case 'numbers as names', sub {
 	$c->same_everywhere(q{SELECT to_regclass('theirs') IS NULL}, 'the other role drops its table on all nodes');
 };
 
-# Default arguments, constants of domains and privileges can depend on OIDs.  No other node evaluates them (src/values/portable.c).
+# Default arguments, constants of domains and privileges can depend on OIDs.  No other node evaluates them (src/formats/values/portable.c).
 run_case 'node dependent constants', sub {
 	my $c = PaxosCluster->new(nodes => 2);
 	my ($n1, $n2) = $c->nodes;

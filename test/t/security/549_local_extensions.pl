@@ -8,7 +8,7 @@ use PaxosSchema;
 use Test::More;
 
 # A node that lacks an extension must not bind a definition to another role's overload of its function
-# (src/ddl/bindings/needed_extension.c).
+# (src/features/ddl/bindings/needed_extension.c).
 run_case 'missing extension', sub {
 	my $c = shared_cluster(nodes => 3);
 	my ($n1, $n2, $n3) = $c->nodes;
@@ -81,7 +81,7 @@ run_case 'missing extension', sub {
 	is($n3->sql(q{SELECT pg_catalog.lower('A'::varchar)}), 'a', 'a snapshot does not move what an ordinary role has added to an extension');
 };
 
-# A trusted extension that an ordinary role installs does not change what replicated definitions mean (src/ddl/bindings/local_extension.c).
+# A trusted extension that an ordinary role installs does not change what replicated definitions mean (src/features/ddl/bindings/local_extension.c).
 run_case 'trusted extensions', sub {
 	my $c = shared_cluster(nodes => 3);
 	my ($n1, $n2, $n3) = $c->nodes;

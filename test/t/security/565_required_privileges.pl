@@ -28,7 +28,7 @@ run_case 'closed schema', sub {
 	is($n->sql('SELECT * FROM closed.t ORDER BY id'), "1|44\n2|", 'with USAGE the calls succeed');
 };
 
-# As in PostgreSQL, the owner of a table needs no SELECT privilege to create an index (src/indexes/origin.c).
+# As in PostgreSQL, the owner of a table needs no SELECT privilege to create an index (src/features/indexes/origin.c).
 run_case 'index without select', sub {
 	my $c = shared_cluster(nodes => 1);
 	my $n = $c->node(1);
@@ -61,7 +61,7 @@ run_case 'index in closed schema', sub {
 	}
 };
 
-# DDL that has waited for a lock needs its privileges afterwards, as in PostgreSQL (src/privileges/issuer_rights.c).
+# DDL that has waited for a lock needs its privileges afterwards, as in PostgreSQL (src/features/privileges/issuer_rights.c).
 run_case 'privileges after wait', sub {
 	my ($n) = shared_cluster(nodes => 1)->nodes;
 	$n->sql(<<~'SQL');
@@ -168,7 +168,7 @@ run_case 'keyed calls', sub {
 	is($_->sql_after_barrier('SELECT n FROM big WHERE id = 1'), 1, 'a plain statement changes it once') for $c->nodes;
 };
 
-# A statement must not lock a relation on all nodes that PostgreSQL would refuse to lock (src/table_locks/statement.c).
+# A statement must not lock a relation on all nodes that PostgreSQL would refuse to lock (src/features/table_locks/statement.c).
 run_case 'lock of matview', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1) = $c->nodes;
@@ -181,7 +181,7 @@ run_case 'lock of matview', sub {
 };
 
 # Keyed operations and references take no stronger table lock than their privileges allow, and notice a REVOKE
-# that they have waited for (src/keyed/submit.c, src/session/command_lock.c, src/table_locks/table_lock.c).
+# that they have waited for (src/features/keyed/submit.c, src/log/session/command_lock.c, src/features/table_locks/table_lock.c).
 run_case 'keyed privileges', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -335,7 +335,7 @@ run_case 'keyed privileges', sub {
 };
 
 # The other nodes execute a transaction's DDL at its slot.  It fails on its origin if it would have another effect by
-# then, because privileges have changed (src/privileges/step_role.c, src/privileges/grantor.c, src/ddl/apply/alter.c).
+# then, because privileges have changed (src/features/privileges/step_role.c, src/features/privileges/grantor.c, src/features/ddl/apply/alter.c).
 run_case 'privilege lost before commit', sub {
 	my $c = shared_cluster(nodes => 2, conf => "paxos.statement_timeout = 20s\n");
 	my ($n1, $n2) = $c->nodes;
@@ -403,7 +403,7 @@ run_case 'privilege lost before commit', sub {
 };
 
 # A default that only looks like that of a serial column creates no sequence, which could be in a schema that is closed to
-# the table's owner (src/ddl/origin/alter_clauses.c).
+# the table's owner (src/features/ddl/origin/alter_clauses.c).
 run_case 'default creates no sequence', sub {
 	my $c = shared_cluster(nodes => 3);
 	my ($n1, $n2) = $c->nodes;
@@ -456,8 +456,8 @@ run_case 'default creates no sequence', sub {
 };
 
 # DDL on tables is executed as their owner.  If that role lacks a privilege that only the replicated text needs, the
-# statement fails and no node stops (src/privileges/owner_privileges.c).  If it loses one on all nodes before the slot, the
-# members fail the command (src/learner/failure.c).
+# statement fails and no node stops (src/features/privileges/owner_privileges.c).  If it loses one on all nodes before the slot, the
+# members fail the command (src/workers/learner/failure.c).
 run_case 'owner privileges', sub {
 	my $c = PaxosCluster->new(nodes => 3);
 	my ($n1, $n2, $n3) = $c->nodes;

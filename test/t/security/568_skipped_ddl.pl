@@ -7,7 +7,7 @@ use PaxosExtensions qw(create_local_extension keep_extensions_local);
 use Test::More;
 
 # No catalog keeps the expression of ALTER COLUMN ... TYPE ... USING.  What it names must not stop the nodes that lack it
-# (src/ddl/origin/alter_clauses.c).
+# (src/features/ddl/origin/alter_clauses.c).
 run_case 'names in using', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1) = $c->nodes;
@@ -30,7 +30,7 @@ run_case 'names in using', sub {
 	is($c->same_everywhere(q{SELECT a, b = '2020-01-01 00:00+00' FROM t}, 'constants'), '1.25|t', 'keep their values with any settings');
 };
 
-# No local object makes one node skip a REVOKE (src/hooks/dependents.c, src/gate/function_names.c, src/base/error.c).
+# No local object makes one node skip a REVOKE (src/entry/hooks/dependents.c, src/features/gate/function_names.c, src/base/error.c).
 run_case 'no missed revoke', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n, $m) = $c->nodes;
@@ -78,7 +78,7 @@ run_case 'no missed revoke', sub {
 };
 
 # ALTER COLUMN ... TYPE converts the default, and parses statistics objects again.  Neither may come to use an object that
-# only the origin has, or the statement would fail on the other nodes (src/gate/origin.c).
+# only the origin has, or the statement would fail on the other nodes (src/features/gate/origin.c).
 run_case 'parts parsed again', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1) = $c->nodes;
@@ -121,7 +121,7 @@ run_case 'parts parsed again', sub {
 		'the types of the columns');
 };
 
-# No local object or privilege makes one node skip another role's DDL (src/ddl/apply/alter.c, src/ddl/apply/object.c).
+# No local object or privilege makes one node skip another role's DDL (src/features/ddl/apply/alter.c, src/features/ddl/apply/object.c).
 run_case 'no missed ddl', sub {
 	my $c = shared_cluster(nodes => 2, conf => "paxos.ddl = 'all'\n");
 	my ($n, $m) = $c->nodes;
@@ -179,7 +179,7 @@ run_case 'no missed ddl', sub {
 };
 
 # What an ordinary role changes on one node does not make a DROP have another result there, nor reach an extension
-# (src/ddl/apply/object.c, src/ddl/apply/statement.c, src/hooks/dependents.c).
+# (src/features/ddl/apply/object.c, src/features/ddl/apply/statement.c, src/entry/hooks/dependents.c).
 run_case 'drops of one node', sub {
 	my $c = shared_cluster(nodes => 3);
 	my ($n1, $n2) = $c->nodes;

@@ -8,7 +8,7 @@ use PaxosSchema;
 use Test::More;
 
 # CREATE TABLE AS creates a consensus table, and then fills it.  The owner of the schema cannot put another relation in
-# its place in between, whose triggers would run as the issuing role (src/ddl/deparse/table_query.c).
+# its place in between, whose triggers would run as the issuing role (src/features/ddl/deparse/table_query.c).
 run_case 'created table by name', sub {
 	my $c = shared_cluster(nodes => 1);
 	my ($n) = $c->nodes;
@@ -78,7 +78,7 @@ run_case 'schema of statistics', sub {
 };
 
 # Some statements are executed as several, which name their tables.  The owner of two schemas exchanges their names while
-# a superuser's statement is between two parts.  No part may reach another role's table (src/ddl/origin/split_table.c).
+# a superuser's statement is between two parts.  No part may reach another role's table (src/features/ddl/origin/split_table.c).
 run_case 'renames between parts', sub {
 	my $c = shared_cluster(nodes => 1);
 	my ($n1) = $c->nodes;
@@ -157,7 +157,7 @@ run_case 'renames between parts', sub {
 };
 
 # GRANT ... ON ALL FUNCTIONS IN SCHEMA does not reach the extension's functions if the schemas' owner exchanges their
-# names meanwhile (src/ddl/origin/object_split.c).
+# names meanwhile (src/features/ddl/origin/object_split.c).
 run_case 'grant on renamed schema', sub {
 	my $c = shared_cluster(nodes => 1);
 	my ($n1) = $c->nodes;
@@ -182,8 +182,8 @@ run_case 'grant on renamed schema', sub {
 };
 
 # The origin of a transaction does not execute its DDL again, so it must not commit if a name in that DDL has changed its
-# meaning: no other node could apply it (src/ddl/catalog/name_parts.c).  And a GRANT without a grant option must not block
-# anybody (src/privileges/grant.c).
+# meaning: no other node could apply it (src/features/ddl/catalog/name_parts.c).  And a GRANT without a grant option must not block
+# anybody (src/features/privileges/grant.c).
 run_case 'concurrent schema change', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -239,7 +239,7 @@ run_case 'concurrent schema change', sub {
 };
 
 # The owner of two schemas exchanges their names while a superuser's statement has taken one of them, and has not used it
-# yet.  The statement must not reach what is in the other schema (src/base/trial.c, src/roles/owned.c).
+# yet.  The statement must not reach what is in the other schema (src/base/trial.c, src/features/roles/owned.c).
 run_case 'renames before trial', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -324,7 +324,7 @@ run_case 'renames before trial', sub {
 };
 
 # The owner of local schemas gains nothing by renaming them while a snapshot is described or loaded
-# (src/snapshot/schemas.c).
+# (src/features/snapshot/schemas.c).
 run_case 'snapshot renames', sub {
 	my $c = PaxosCluster->new(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -474,7 +474,7 @@ run_case 'renames during ddl', sub {
 # The name of a function includes those of its argument types.  Nobody gains a privilege if their schemas exchange
 # names while the apply worker creates or replaces the function as a superuser.
 #
-# Fails without keep_names() in src/ddl/apply/object.c.
+# Fails without keep_names() in src/features/ddl/apply/object.c.
 run_case 'renamed argument types', sub {
 	my $c = PaxosCluster->new(nodes => 2);
 	my ($n1, $n2) = $c->nodes;

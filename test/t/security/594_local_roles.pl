@@ -8,7 +8,7 @@ use PaxosSchema;
 use Test::More;
 
 # A role without privileges cannot hold up or undo what administrators do to other roles, or to the database
-# (src/roles/origin.c, src/roles/deparse.c).
+# (src/features/roles/origin.c, src/features/roles/deparse.c).
 run_case 'role interference', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -61,7 +61,7 @@ run_case 'role interference', sub {
 	ok($n1->try('SELECT paxos_replicate_database()')->{ok}, 'and of paxos_replicate_database()');
 };
 
-# A snapshot is not described while its roles have other names than at its slot (src/snapshot/schemas.c).
+# A snapshot is not described while its roles have other names than at its slot (src/features/snapshot/schemas.c).
 run_case 'snapshot role renames', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -92,7 +92,7 @@ run_case 'snapshot role renames', sub {
 };
 
 # A replicated role gives nothing to those who could act as a local role of its name, on a node that was down or joins
-# later.  And no ordinary role gets a local superuser renamed (src/roles/apply.c).
+# later.  And no ordinary role gets a local superuser renamed (src/features/roles/apply.c).
 run_case 'role takeover', sub {
 	my $c = shared_cluster(nodes => 3);
 	my ($n1, $n2, $n3) = $c->nodes;
@@ -319,7 +319,7 @@ run_case 'role conflicts', sub {
 	is(join('', map { $_->sql(q{SELECT count(*) FROM paxos.alarms WHERE alarm IN ('stuck', 'divergence')}) } $c->nodes), '000', 'no node is stuck');
 };
 
-# A node that rejoins loses the roles that were dropped or renamed while it was away (src/admin/leave.c, src/roles/former.c).
+# A node that rejoins loses the roles that were dropped or renamed while it was away (src/entry/admin/leave.c, src/features/roles/former.c).
 run_case 'roles after rejoin', sub {
 	my $c = PaxosCluster->new(nodes => 3);
 	$c->await_followers;

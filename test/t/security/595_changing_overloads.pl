@@ -8,7 +8,7 @@ use PaxosSchema;
 use Test::More;
 
 # No DDL of an ordinary role leaves a definition that a snapshot cannot create, or would bind to another function
-# (src/ddl/bindings/loadable.c), not even with concurrent DDL (src/ddl/bindings/resolution.c).
+# (src/features/ddl/bindings/loadable.c), not even with concurrent DDL (src/features/ddl/bindings/resolution.c).
 run_case 'loadable definitions', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -150,7 +150,7 @@ run_case 'loadable definitions', sub {
 		'DROP OWNED revokes default privileges');
 };
 
-# DDL whose text another node's DDL has made invalid meanwhile does not reach the learners (src/ddl/bindings/resolution.c):
+# DDL whose text another node's DDL has made invalid meanwhile does not reach the learners (src/features/ddl/bindings/resolution.c):
 # an extension has gone, a trigger's condition has got an overload, or a row type has got an attribute that cannot be sorted.
 run_case 'concurrent resolution', sub {
 	my $c = shared_cluster(nodes => 2);
@@ -221,7 +221,7 @@ run_case 'concurrent resolution', sub {
 	$c->same_everywhere('SELECT array_agg(altered ORDER BY table_id) FROM paxos.tables', 'a snapshot can be loaded, and brings the numbers of changes');
 };
 
-# What a local object or row has meant so far does not make nodes differ (src/ddl/bindings/loadable.c, src/convert/converted_code.c).
+# What a local object or row has meant so far does not make nodes differ (src/features/ddl/bindings/loadable.c, src/features/convert/converted_code.c).
 run_case 'outdated local objects', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n, $m) = $c->nodes;
@@ -270,7 +270,7 @@ run_case 'outdated local objects', sub {
 };
 
 # PostgreSQL makes a commit visible before it invalidates caches.  A node does not use a cast that has been dropped, but is
-# still in its cache (src/ddl/bindings/impostor.c).
+# still in its cache (src/features/ddl/bindings/impostor.c).
 run_case 'late invalidation', sub {
 	my $c = shared_cluster(nodes => 3);
 	my ($n1, $n2) = $c->nodes;
@@ -300,7 +300,7 @@ run_case 'late invalidation', sub {
 	is($n2->sql("$LOCAL SELECT v FROM t"), 'a', 'the column is converted as on the other nodes');
 };
 
-# A snapshot that moves an extension does not take what a role has added to it for an object of its own (src/ddl/bindings/binding.c).
+# A snapshot that moves an extension does not take what a role has added to it for an object of its own (src/features/ddl/bindings/binding.c).
 run_case 'moved overload', sub {
 	# A copy of the installation, with an extension that needs no superuser.
 	my $stage = $PaxosCluster::BINDIR =~ s{/usr/.*}{}r;

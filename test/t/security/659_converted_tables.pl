@@ -6,7 +6,7 @@ use PaxosCluster;
 use Test::More;
 
 # The rows of an unlogged table are checked like those of other tables when it is converted.  Otherwise no node could
-# join afterwards (src/convert/convert.c).
+# join afterwards (src/features/convert/convert.c).
 run_case 'converted unlogged rows', sub {
 	my $c = shared_cluster(nodes => 1);
 	my ($n1) = $c->nodes;
@@ -43,7 +43,7 @@ run_case 'converted unlogged rows', sub {
 };
 
 # ALTER TYPE and ALTER DOMAIN can leave a local table with contents that no node could load.  Its conversion finds that
-# out, even if there is no other member yet (src/convert/converted_code.c).
+# out, even if there is no other member yet (src/features/convert/converted_code.c).
 run_case 'converted after type change', sub {
 	my $c = shared_cluster(nodes => 1);
 	my ($n1) = $c->nodes;
@@ -82,7 +82,7 @@ run_case 'converted after type change', sub {
 };
 
 # An object keeps its privileges when it becomes replicated or local, although it is created again
-# (src/privileges/kept_privileges.c).  Nor does a table lose its row-level security.
+# (src/features/privileges/kept_privileges.c).  Nor does a table lose its row-level security.
 run_case 'kept privileges', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -249,7 +249,7 @@ run_case 'privileges in transit', sub {
 	$_->close for $session, $other, $blocker;
 };
 
-# A table is not converted in a state that other nodes would not get (src/convert/convertible.c).
+# A table is not converted in a state that other nodes would not get (src/features/convert/convertible.c).
 run_case 'states of local tables', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n, $m) = $c->nodes;
@@ -361,7 +361,7 @@ run_case 'states of local tables', sub {
 };
 
 # In a replicated database, too, an empty partitioned table becomes local when a local table is attached to it, and keeps
-# its privileges and policies (src/ddl/origin/partition.c).  A consensus table must never have a local partition.
+# its privileges and policies (src/features/ddl/origin/partition.c).  A consensus table must never have a local partition.
 run_case 'local parent in replicated database', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;

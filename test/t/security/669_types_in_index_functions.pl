@@ -5,7 +5,7 @@ use PaxosCases;
 use PaxosCluster;
 use Test::More;
 
-# A type that PL/pgSQL has found with our user or search path is not kept for other calls (src/gate/compiled_function.c).
+# A type that PL/pgSQL has found with our user or search path is not kept for other calls (src/features/gate/compiled_function.c).
 run_case 'compiled variables', sub {
 	my ($n, $m) = shared_cluster(nodes => 2)->nodes;
 	$n->sql($_) for 'SELECT paxos_replicate_database()', <<~'SQL';
@@ -87,7 +87,7 @@ run_case 'compiled variables', sub {
 };
 
 # A type or operator of an ordinary role is not used for a name in the trusted function of an index, even if it
-# leads to no function of that role (src/gate/index_function.c).
+# leads to no function of that role (src/features/gate/index_function.c).
 run_case 'captured types and operators', sub {
 	my $c = shared_cluster(nodes => 3);
 	my ($n1, $n2) = $c->nodes;
@@ -154,7 +154,7 @@ run_case 'captured types and operators', sub {
 };
 
 # When a name in the function of an index gets another meaning, no session keeps the old one in a cached plan.  Its rows
-# could fail on all other nodes (src/gate/index_function.c).
+# could fail on all other nodes (src/features/gate/index_function.c).
 run_case 'plans of index functions', sub {
 	my $c = shared_cluster(nodes => 3);
 	my ($n1, $n2) = $c->nodes;
@@ -172,7 +172,7 @@ run_case 'plans of index functions', sub {
 };
 
 # PL/pgSQL keeps the types of variables, and its plans, for the life of a process.  The function of an index never uses
-# those that were made with other names or settings.  Its rows could fail on other nodes (src/gate/compiled_function.c).
+# those that were made with other names or settings.  Its rows could fail on other nodes (src/features/gate/compiled_function.c).
 run_case 'compiled index functions', sub {
 	my $c = shared_cluster(nodes => 3);
 	my ($n1) = $c->nodes;

@@ -25,7 +25,7 @@ run_case 'trigger function privileges', sub {
 };
 
 # Another role's trigger does not bring back a SECURITY DEFINER function that a node's administrator has dropped
-# (PAXOS_OPTION_MUST_EXIST in src/ddl/apply/object.c).
+# (PAXOS_OPTION_MUST_EXIST in src/features/ddl/apply/object.c).
 run_case 'late trigger function', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -50,7 +50,7 @@ run_case 'late trigger function', sub {
 };
 
 # A new partition gets its parent's triggers only with the privileges that PostgreSQL requires, although the statement
-# is executed by a superuser (src/ddl/origin/partition.c).
+# is executed by a superuser (src/features/ddl/origin/partition.c).
 run_case 'cloned triggers', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -103,7 +103,7 @@ run_case 'cloned triggers', sub {
 };
 
 # The local function of a trigger is replicated, but not into a schema that is another role's there, or
-# closed to its owner (src/ddl/apply/target_schema.c).
+# closed to its owner (src/features/ddl/apply/target_schema.c).
 run_case 'trigger function schema', sub {
 	my $c = shared_cluster(nodes => 3);
 	my ($n1, $n2, $n3) = $c->nodes;
@@ -165,7 +165,7 @@ run_case 'trigger function schema', sub {
 };
 
 # Every node looks up the functions of a trigger again.  It uses neither another role's overload in the WHEN clause, nor
-# a superuser's function that the role could not have used there (src/ddl/bindings/binding.c).
+# a superuser's function that the role could not have used there (src/features/ddl/bindings/binding.c).
 run_case 'trigger bindings', sub {
 	my $c = shared_cluster(nodes => 3, conf => "paxos.statement_timeout = 20s\n");
 	$c->await_followers;

@@ -6,7 +6,7 @@ use PaxosCluster;
 use Test::More;
 
 # An error of values is not the result of replicated DDL if a local overload or cast can have caused it without being
-# executed (src/ddl/bindings/impostor.c).
+# executed (src/features/ddl/bindings/impostor.c).
 run_case 'values of local overloads', sub {
 	my $c = shared_cluster(nodes => 3);
 	$c->await_followers;
@@ -88,8 +88,8 @@ run_case 'values of local overloads', sub {
 	is($m->sql_after_barrier('SELECT count(*) FROM exist'), 2, 'and go on');
 };
 
-# A node does not apply DDL, or compute the entries of an index, with a cast that only it has (src/ddl/bindings/binding.c,
-# src/gate/index_function.c).  It waits until the cast is dropped.
+# A node does not apply DDL, or compute the entries of an index, with a cast that only it has (src/features/ddl/bindings/binding.c,
+# src/features/gate/index_function.c).  It waits until the cast is dropped.
 run_case 'casts of receiver', sub {
 	my $c = shared_cluster(nodes => 3);
 	my ($n1, $n2) = $c->nodes;

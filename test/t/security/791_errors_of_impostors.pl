@@ -5,8 +5,8 @@ use PaxosCases;
 use PaxosCluster;
 use Test::More;
 
-# An error that a local overload causes is not the result of replicated DDL (src/ddl/bindings/impostor.c), and the operator ||
-# does not hide a local cast (src/ddl/bindings/reparse.c).  The node waits until the object is dropped.
+# An error that a local overload causes is not the result of replicated DDL (src/features/ddl/bindings/impostor.c), and the operator ||
+# does not hide a local cast (src/features/ddl/bindings/reparse.c).  The node waits until the object is dropped.
 run_case 'errors of impostors', sub {
 	my $c = shared_cluster(nodes => 3);
 	my ($n1, $n2) = $c->nodes;
@@ -65,7 +65,7 @@ run_case 'errors of impostors', sub {
 	is($c->same_everywhere('SELECT x IS NULL FROM t', 'a cast of the origin'), 't', 'gives all nodes its result');
 };
 
-# A node applies DDL again if an overload or a local cast has been created or dropped meanwhile (src/ddl/bindings/impostor.c).
+# A node applies DDL again if an overload or a local cast has been created or dropped meanwhile (src/features/ddl/bindings/impostor.c).
 run_case 'concurrent impostors', sub {
 	my $c = shared_cluster(nodes => 3);
 	my ($n1, $n2) = $c->nodes;

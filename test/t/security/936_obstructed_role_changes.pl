@@ -8,7 +8,7 @@ use PaxosSchema;
 use Test::More;
 
 # Any role can give itself large settings.  They do not keep a superuser from altering it, although that makes a local
-# role replicated (src/roles/origin.c).
+# role replicated (src/features/roles/origin.c).
 run_case 'large settings of local role', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -48,7 +48,7 @@ run_case 'large settings of local role', sub {
 
 # Roles belong to the server, so their names and settings need not be valid in the encoding of the replicated database.
 # Any role can give itself such a setting, which must not keep a superuser from replicating or altering it
-# (src/roles/change.c).
+# (src/features/roles/change.c).
 run_case 'role bytes', sub {
 	my $c = shared_cluster(nodes => 2);
 	my ($n1, $n2) = $c->nodes;
@@ -158,7 +158,7 @@ run_case 'roles change meanwhile', sub {
 };
 
 # A role without privileges can neither delay an administrator's REVOKE or DROP, nor keep it from the other nodes
-# (src/roles/origin.c, src/table_locks/object_lock.c, src/ddl/origin/object.c).
+# (src/features/roles/origin.c, src/features/table_locks/object_lock.c, src/features/ddl/origin/object.c).
 run_case 'obstructed revoke', sub {
 	my $c = PaxosCluster->new(nodes => 3);
 	my ($n1, $n2) = $c->nodes;
@@ -270,7 +270,7 @@ run_case 'obstructed revoke', sub {
 		'paxos node|database', 'nor can it make clients count as nodes');
 };
 
-# Any role can give itself large settings.  They do not keep the database from being replicated (src/roles/origin.c).
+# Any role can give itself large settings.  They do not keep the database from being replicated (src/features/roles/origin.c).
 run_case 'large role settings', sub {
 	my $c = PaxosCluster->new(nodes => 2);
 	my ($n1, $n2) = $c->nodes;

@@ -5,7 +5,7 @@ use PaxosCases;
 use PaxosCluster;
 use Test::More;
 
-# The keyed functions keep nothing of a default from one call to the next (src/keyed/columns.c).
+# The keyed functions keep nothing of a default from one call to the next (src/features/keyed/columns.c).
 run_case 'keyed defaults', sub {
 	my $c = shared_cluster(nodes => 1);
 	my ($n) = $c->nodes;
@@ -42,7 +42,7 @@ run_case 'keyed defaults', sub {
 };
 
 # A keyed function releases its table before it sends its command, and looks at the table again for a retry or for row
-# locks.  DDL can come in between (src/keyed/known.c, keyed/row_lock.c, columns.c).
+# locks.  DDL can come in between (src/features/keyed/known.c, keyed/row_lock.c, columns.c).
 run_case 'ddl during keyed call', sub {
 	my $c = shared_cluster(nodes => 1, conf => "paxos.ddl = 'all'\npaxos.advisory_locks = local\n");
 	my ($n) = $c->nodes;
@@ -103,7 +103,7 @@ run_case 'ddl during keyed call', sub {
 	$_->close for $caller, $gate;
 };
 
-# A single-row statement releases its table locks while it waits, unless a cursor needs them (src/writeset/restart.c).
+# A single-row statement releases its table locks while it waits, unless a cursor needs them (src/commit/writeset/restart.c).
 # The apply worker could otherwise remove the file that the cursor reads, and would wait for it without any way out.
 run_case 'cursor beside keyed', sub {
 	my $c = shared_cluster(nodes => 2);
@@ -145,7 +145,7 @@ run_case 'cursor beside keyed', sub {
 	$holder->answer;
 };
 
-# RETURNING on the fast path calls no function that a type has got while the statement waited (src/keyed/scan.c).
+# RETURNING on the fast path calls no function that a type has got while the statement waited (src/features/keyed/scan.c).
 run_case 'returning after ddl', sub {
 	my $c = shared_cluster(nodes => 2, conf => "paxos.ddl = 'all'\n");
 	my ($n, $m) = $c->nodes;
