@@ -2,9 +2,9 @@
  * utility.c
  *	  The next hook for utility statements, and errors for those that consensus tables do not have.
  *
- * The guard (hooks/dispatch.c) is called first; what it passes on, or tries, goes through here.
+ * The dispatcher (hooks/dispatch.c) is called first; what it passes on, or tries, goes through here.
  *
- * State: whether the hooks behind the guard have seen the statement at hand.
+ * State: whether the hooks behind the dispatcher have seen the statement at hand.
  */
 #include "postgres.h"
 

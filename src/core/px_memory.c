@@ -23,7 +23,7 @@
  * and that can hold more than the node has shown anybody yet.  A promise is flushed, or
  * only written; before its server publishes it, the directory is copied; the copy is
  * started, refuses to vote and says what it found; then a member that has heard it
- * greets the node, which still shows less and would be fenced, in the best of health.
+ * greets the node, which still shows less and would be quarantined, in the best of health.
  * Nothing is missed by it: what counted as a vote was said by one that may.  That the
  * asker has been removed is said before it is looked whether this node may vote.
  */

@@ -603,7 +603,7 @@ mark(Becoming *b)
 	op->owner = GetUserNameFromId(b->owner, false);
 	(void) paxos_watch_attempt(b->u, write_down, b);
 
-	nested = paxos_begin_trying(); /* the guard stands aside */
+	nested = paxos_begin_trying(); /* the dispatcher stands aside */
 	PG_TRY();
 	{
 		paxos_becoming_begin(b->relid, b->set, b->made);

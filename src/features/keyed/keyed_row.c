@@ -79,7 +79,7 @@
 /* A number has fewer than 150,000 digits, and is stored in more than five bytes. */
 #define MOST_DIGITS_PER_BYTE 30000
 
-/* A guard on a lock also passes dead rows, which differ between nodes.  It counts as reading this many more. */
+/* A comparison on a lock also passes dead rows, which differ between nodes.  It counts as reading this many more. */
 #define UNSEEN_PLACES 256
 
 /* Commands of version 1.1 have no limits. */

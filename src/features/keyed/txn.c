@@ -58,7 +58,7 @@ static const char *const member_names[N_MEMBERS] = {"op",  "table", "key",    "r
 
 typedef struct Form
 {
-	const char *op; /* NULL: a guard */
+	const char *op; /* NULL: a comparison */
 	PaxosVerb verb;
 	int required; /* bits of Member */
 	int optional;

@@ -137,7 +137,7 @@ await_root(uint64 stamp, bool outlasts)
 	}
 }
 
-/* How a further database of this node stands to a DDL pause in its log. */
+/* Where a further database of this node is, relative to a DDL pause in its log. */
 typedef enum Approach
 {
 	NEEDS_NO_WAIT, /* it is past the DDL pause, or will get a snapshot that is */
@@ -161,7 +161,7 @@ approach_of(int cluster, uint64 pause_at)
 	if (paxos_stamp_is_applied(cluster, pause_at))
 		return NEEDS_NO_WAIT;
 
-	/* A snapshot from behind the DDL pause is waiting for the root. */
+	/* A snapshot from after the DDL pause is waiting for the root. */
 	if (state == PAXOS_SNAPSHOT_COPYING || state == PAXOS_SNAPSHOT_FINISHING)
 		return paxos_stamp_covers(cluster, pause_at, loaded + 1) ? LOADS : NEEDS_NO_WAIT;
 

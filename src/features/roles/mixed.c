@@ -7,7 +7,7 @@
  *		1. prepare	the write set, under a hidden identifier.  Then the transaction is undone here (roles/undo.c).
  *		2. commit	a worker repeats the statements that take nothing from a role, and adds the verdict (roles/verdict.c).
  *		3. finish	the set.  No learner applies it before the roles of step 2.
- *		4. complete	the worker takes away the rest.  The DDL pauses for that (roles/order.c) would have waited for the set.
+ *		4. complete	the worker takes away the rest.  That needs DDL pauses (roles/order.c), which would have waited for the set.
  *
  * Invariant: a set is finished only as the root's verdict says.  So a session that fails leaves everything as it is, and the
  * launchers go on from there (roles/orphan.c).  They do the same after a crash.

@@ -497,7 +497,7 @@ start_timer(void)
 	return true;
 }
 
-/* DDL pauses can wait for prepared transactions, and for CREATE DATABASE.  The write set then finds them in place. */
+/* Pausing DDL can wait for prepared transactions, and for CREATE DATABASE.  The write set then finds the pauses in effect. */
 static pg_noinline void
 pause_ddl(void)
 {

@@ -62,7 +62,7 @@
 #define EAGER_PAUSE_US (SECOND / 20)
 #define PAUSE_US SECOND
 
-/* So long a founder may be unreachable, a DDL pause may last, and a node may wait for the leader after it has been admitted. */
+/* How long a founder may be unreachable, a DDL pause may last, and a node may wait for the leader after it has been admitted. */
 #define GONE_US (3 * SECOND)
 #define JOINING_US (10 * SECOND)
 

@@ -157,7 +157,7 @@ paxos_root_await_members(int64 number)
 	}
 }
 
-/* ---- database workers ---- */
+/* ---- what runs in a database worker ---- */
 
 static char *
 catch_up(const void *argument)

@@ -21,7 +21,7 @@
 #include "net/connection.h"
 #include "server/status.h"
 
-/* Of the root, our launcher, PostgreSQL's, and two database workers. */
+/* The root's workers, our launcher, PostgreSQL's launcher for logical replication, and two database workers. */
 #define OTHER_WORKERS (PAXOS_WORKERS + 4)
 
 /* A place and a row of the listing can be of different databases. */

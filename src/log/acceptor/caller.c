@@ -244,7 +244,7 @@ paxos_check_sender(const pg_uuid_t *cluster, int32 version, int32 sender, bool *
 
 	/*
 	 * This process' own view of the settings: it reads the file again before
-	 * its next message, perhaps before a worker has fenced the node.
+	 * its next message, perhaps before a worker has quarantined the node.
 	 */
 	if (may_vote != NULL)
 		*may_vote = membership != PAXOS_QUARANTINED &&

@@ -8,7 +8,7 @@
  *
  * and its answer says what the greeted remembers of the greeter.  Either compares with its own
  * durable state, read *after* it heard (what it heard was true before, and its own state only grows),
- * and the one that shows less fences itself, durably, before the first vote: the acceptor votes for
+ * and the one that shows less quarantines itself, durably, before the first vote: the acceptor votes for
  * nobody over a connection whose greeting found it wanting, the proposer asks nobody for a vote
  * before the answer is in.  So in every quorum a node counts in, all pairs with the leader have
  * compared.  What only a member remembers that is not reachable is not noticed: said in the manual.
@@ -16,7 +16,7 @@
  * The greeting also tells lives apart.  Of one node the highest incarnation is alive, the others are
  * over: a message of one of those is refused.  Two instances (one for each start of a server) in one
  * incarnation come from one data directory and its copy: the second to be heard is refused, and
- * fences itself.  It would number its batches as the other did.
+ * quarantines itself.  It would number its batches as the other did.
  *
  * No state of its own (memory.c).
  */

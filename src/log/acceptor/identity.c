@@ -33,7 +33,7 @@
  * and a block device rolled back under the node, which no file shows.
  *
  * Judged once for each start of the server, before the first vote: while it
- * runs, memory goes on, and chown -R on a running server must not fence it.
+ * runs, memory goes on, and chown -R on a running server must not quarantine it.
  *
  * Touched is not copied.  chown and chmod move the change time too, and there are those who
  * call them on every file before each start (Kubernetes, for a volume with an fsGroup).
@@ -587,7 +587,7 @@ paxos_identity_doubt(const char *why)
 
 	paxos_acceptor_lock_acquire();
 
-	/* The node is fenced already, and what members miss may be in the file.  If it is put back, they compare again. */
+	/* The node is quarantined already, and what members miss may be in the file.  If it is put back, they compare again. */
 	if (paxos_journal_state() == PAXOS_JOURNAL_LOST)
 		return;
 	PushActiveSnapshot(GetLatestSnapshot());

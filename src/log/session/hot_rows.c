@@ -86,7 +86,7 @@ paxos_rotation_let_pass(const uint64 *keys, int n)
 	if (n > MOST_KEYS || !paxos_rotation_is_active())
 		return;
 
-	/* One reservation's time: at many rows there may always be a reservation. */
+	/* Only as long as one reservation lasts, because among many rows one may always be reserved. */
 	until = paxos_now_us() + PX_RESERVATION_US;
 	while (paxos_is_doomed() == PAXOS_NOT_DOOMED && is_reserved_for_other((px_keys){keys, n}) &&
 		   paxos_now_us() < until)

@@ -206,7 +206,7 @@ add_steps(PaxosCapture *set, const PaxosDdlOp *op, const List *rebuilt)
 	AcceptInvalidationMessages();
 }
 
-/* With the learner's powers and settings.  The guard stands aside, as for the learner. */
+/* With the learner's powers and settings.  The dispatcher stands aside, as for the learner. */
 static void
 carry_out(const PaxosDdlOp *op, int place)
 {
