@@ -287,6 +287,14 @@ sub upgrade_all_at_once
 	is($n3->sql('SELECT state FROM paxos.snapshot_progress'), 'none', '... the last one from the old log');
 	$_->sql('ALTER EXTENSION paxos_ext UPDATE') for $c->nodes;
 	is_deeply(PaxosSchema::schema_of($n1), $schema, 'the schema is dumped as before');
+
+	# The step of the release notes, which is due on PostgreSQL 17 and later.
+	if ($n1->sql('SELECT count(*) FROM paxos.unchecked_not_null'))
+	{
+		$n1->sql('SELECT paxos_replicate_not_null()');
+		$_->poll_sql('SELECT count(*) FROM paxos.unchecked_not_null', 0) for $c->nodes;
+		$_->poll_sql(q{SELECT count(*) FROM paxos.alarms WHERE alarm = 'constraints unchecked'}, 0) for $c->nodes;
+	}
 	check_upgraded($c, 'all at once', $contents, $records);
 	return;
 }

@@ -13,7 +13,7 @@ $node->sql("CREATE TABLE $_ (id int PRIMARY KEY, what text) USING paxos") for qw
 sub insert
 {
 	my ($table, $n) = @_;
-	return $node->sql("INSERT INTO $table SELECT i, (SELECT string_agg(md5(random()::text), '') FROM generate_series(1, 2000)) FROM generate_series(1, $n) i");
+	return $node->sql("INSERT INTO $table SELECT i, (SELECT string_agg(left(encode(sha256(random()::text::bytea), 'base64'), 32), '') FROM generate_series(1, 2000)) FROM generate_series(1, $n) i");
 }
 
 sub subscribe
