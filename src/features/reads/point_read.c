@@ -18,7 +18,6 @@
  * A node that has been cut off may still take itself for the lock manager, or use the locks that it has kept.  So a
  * lock counts only on a node that has just been up to date, and has no reason to doubt that it is fit.  If it is wrong about
  * that, the transaction cannot commit.  A statement that would show the row to the client before then waits like any other read.
- * If that wait is for slots in flight, the row is locked meanwhile, so that both take one round trip.
  *
  * State: the scans of such statements; each entry lives in its query's memory.
  */
@@ -141,7 +140,8 @@ paxos_is_point_read(const PlannedStmt *stmt)
 	const Plan *plan = stmt->planTree;
 	bool locks = true;
 
-	if (!paxos_row_locks_replace_read_index() || stmt->subplans != NIL || paxos_calls_reader(stmt))
+	if (!paxos_row_locks_replace_read_index() || stmt->subplans != NIL ||
+		paxos_calls_reader(stmt) || shows_row_before_commit(stmt))
 		return false;
 	if (stmt->commandType == CMD_SELECT)
 	{
@@ -161,8 +161,7 @@ paxos_is_point_read(const PlannedStmt *stmt)
 		return false;
 	return (IsA(plan, SeqScan) || IsA(plan, IndexScan)) && !plan->parallel_aware &&
 		   (!locks || paxos_plan_locks_rows_of(stmt, ((const Scan *) plan)->scanrelid)) &&
-		   scans_by_primary_key(stmt, plan) &&
-		   (!shows_row_before_commit(stmt) || paxos_statement_put_off_wait());
+		   scans_by_primary_key(stmt, plan);
 }
 
 /* ---- finding and locking the row ---- */
@@ -173,7 +172,6 @@ typedef struct PointRead
 	ScanState *scan;
 	ExecProcNodeMtd fetch; /* the scan's own function */
 	PlanState *parent;     /* the node above it, or NULL */
-	bool always_waits;
 	bool begun;
 	MemoryContextCallback at_end;
 } PointRead;
@@ -332,14 +330,12 @@ fetch_row(PlanState *scan)
 {
 	PointRead *read = point_read_of(scan);
 
-	if (!read->begun && (!row_is_current(read) || read->always_waits))
+	if (!read->begun && !row_is_current(read))
 	{
 		static const PaxosWaited waited = {.level = PAXOS_READ_LINEARIZABLE};
 		EState *estate = scan->state;
 
 		/* Another query with this snapshot can have waited since this one has started. */
-		if (read->always_waits)
-			elog(DEBUG1, "the row was locked before the wait for the log");
 		(void) paxos_statement_read_index();
 		paxos_definitions_confirm(NULL);
 		if (paxos_snapshot_waited(estate->es_snapshot) == NULL)
@@ -370,7 +366,6 @@ paxos_point_read_watch(QueryDesc *query)
 	}
 	read->scan = (ScanState *) node;
 	read->fetch = node->ExecProcNodeReal;
-	read->always_waits = shows_row_before_commit(query->plannedstmt);
 	read->at_end.func = forget;
 	read->at_end.arg = read;
 	MemoryContextRegisterResetCallback(context, &read->at_end);

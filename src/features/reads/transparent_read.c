@@ -44,16 +44,11 @@
 #include "replicated/database.h"
 #include "session/doomed.h"
 #include "session/missed_ddl.h"
-#include "session/read_lease.h"
 #include "session/wait.h"
 
 /* The last wait: for which message, and the slot that was applied after it. */
 static TimestampTz waited_for = 0;
 static px_slot read_index = 0;
-
-/* The mark of the read lease for a wait that has been put off, and for which message. */
-static TimestampTz put_off_for = 0;
-static px_slot put_off_mark = 0;
 
 /* The current request is a simple query that was awaited here, and has waited before it was read. */
 static bool simple_request = false;
@@ -86,27 +81,12 @@ paxos_message_has_waited(void)
 		   (MyBackendType == B_BACKEND && waited_for == GetCurrentStatementStartTimestamp());
 }
 
-bool
-paxos_statement_put_off_wait(void)
-{
-	px_slot mark;
-
-	if (MyBackendType != B_BACKEND || paxos_message_has_waited() ||
-		!paxos_read_lease_is_pending(&mark))
-		return false;
-	put_off_for = GetCurrentStatementStartTimestamp();
-	put_off_mark = mark;
-	return true;
-}
-
 px_slot
 paxos_statement_read_index(void)
 {
 	if (!paxos_message_has_waited())
 	{
-		read_index = put_off_for == GetCurrentStatementStartTimestamp()
-						 ? paxos_wait_for_mark(put_off_mark)
-						 : paxos_wait_up_to_date();
+		read_index = paxos_wait_up_to_date();
 		waited_for = GetCurrentStatementStartTimestamp();
 	}
 	return read_index;

@@ -31,9 +31,6 @@ extern void paxos_transparent_after_request(void);
 /* The read index for the client's current statement, which this node has applied on return. */
 extern px_slot paxos_statement_read_index(void);
 
-/* If that would wait for slots in flight, returns true, and the wait will be for no later ones. */
-extern bool paxos_statement_put_off_wait(void);
-
 /* The same, but an unavailable node raises no error, and returns false. */
 extern bool paxos_statement_try_read_index(void);
 

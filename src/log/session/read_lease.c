@@ -53,13 +53,6 @@ paxos_read_lease_is_held(void)
 	return look(&mark) != PAXOS_LEASE_ABSENT;
 }
 
-bool
-paxos_read_lease_is_pending(px_slot *mark)
-{
-	return paxos_lease_reads != PX_LEASE_NONE && look(mark) == PAXOS_LEASE_PENDING &&
-		   paxos_read_lease_use(mark) == PAXOS_LEASE_PENDING;
-}
-
 PaxosLeaseCover
 paxos_read_lease_use(px_slot *mark)
 {

@@ -26,9 +26,6 @@ extern PaxosLeaseCover paxos_read_lease_use(px_slot *mark);
 /* A node that is draining returns its lease with its next answer to the leader. */
 extern bool paxos_read_lease_is_held(void);
 
-/* Would a read wait for slots that are still in flight?  If so, it counts as a use. */
-extern bool paxos_read_lease_is_pending(px_slot *mark);
-
 /* For the acceptor: what to ask for in the answer to an Accept that says so much is chosen. */
 extern px_lease_wish paxos_read_lease_wish(px_slot chosen, px_usec now);
 

@@ -148,15 +148,6 @@ paxos_wait_up_to_date(void)
 	return mark;
 }
 
-px_slot
-paxos_wait_for_mark(px_slot mark)
-{
-	if (pg_atomic_read_u64(&paxos_queue->applied) < mark)
-		mark = wait_for_read(begin_read(mark), deadline_from(paxos_now_us()));
-	paxos_missed_node_is_current();
-	return mark;
-}
-
 /* Its cell, with interrupts held off; -1: nothing to wait for. */
 static int
 begin_wait_applied(px_slot upto)

@@ -102,9 +102,6 @@ extern px_slot paxos_wait_read_index(void);
  */
 extern px_slot paxos_wait_up_to_date(void);
 
-/* The same, as of the moment at which the read lease had this mark. */
-extern px_slot paxos_wait_for_mark(px_slot mark);
-
 /*
  * When this session sent its last write that has reached its slot; 0: never.  This node has applied all
  * that any node had applied by then.
