@@ -8,7 +8,7 @@ use PaxosWire qw(execute parse sync_point);
 use Time::HiRes qw(sleep);
 
 my $SECONDS = $ENV{SECONDS_EACH} // 0.2;
-my $PATTERN = $ARGV[0] // '';
+my $PATTERN = $ARGV[0] || '.';
 my %LIMIT = (routine => 6, DDL => 12, memory => 6);
 my $ONE_WRITE = 'UPDATE by key';
 

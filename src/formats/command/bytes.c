@@ -33,10 +33,6 @@ paxos_put_string(StringInfo buf, const char *s)
 	}
 }
 
-/*
- * A string, or NULL for none.  Type input functions walk text by its encoding's
- * character lengths: an invalid sequence at the end would lead them beyond it.
- */
 /* Most values are a few ASCII characters, which this loop checks faster than a call. */
 static inline bool
 is_text(const unsigned char *at, uint32 len)
@@ -50,6 +46,10 @@ is_text(const unsigned char *at, uint32 len)
 			pg_verify_mbstr(GetDatabaseEncoding(), (const char *) at, (int) len, true));
 }
 
+/*
+ * A string, or NULL for none.  Type input functions walk text by its encoding's
+ * character lengths: an invalid sequence at the end would lead them beyond it.
+ */
 char *
 paxos_get_string(PaxosReader *r)
 {

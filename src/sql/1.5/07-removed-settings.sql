@@ -25,7 +25,7 @@ BEGIN
     ON CONFLICT (name) DO UPDATE SET value = excluded.value, version = excluded.version, error = excluded.error
     WHERE excluded.version > own.version;
     UPDATE paxos.setting SET value = NULL, error = 'not tried yet' WHERE name = ANY (removed) AND value IS NOT NULL;
-    UPDATE paxos.setting SET error = 'the server did not start, and has taken back all changes since its previous start'
+    UPDATE paxos.setting SET error = 'the server did not start, and has taken this change back'
     WHERE error IS NULL AND name IN (SELECT paxos.failed_settings());
 
     -- One value can depend on another, so each success is a reason to try the rest again.
