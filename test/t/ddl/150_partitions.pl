@@ -165,7 +165,10 @@ for my $i (1 .. 20)
 		OR locktype = 'transactionid' AND NOT granted AND waitstart < clock_timestamp() - interval '100 ms')");
 	$s1->query("BEGIN");
 	$s1->ask("LOCK TABLE p IN SHARE MODE");
-	$n1->poll_sql("SELECT count(*) > 0 FROM pg_locks WHERE pid = $s1->{pid} AND relation = 'p'::regclass");
+
+	# If the learner has just given up, the session gets the lock, and loses it at the next attempt.
+	$n1->poll_sql("SELECT EXISTS (SELECT FROM pg_locks WHERE pid = $s1->{pid} AND relation = 'p'::regclass)
+		OR EXISTS (SELECT FROM pg_stat_activity WHERE pid = $s1->{pid} AND query LIKE 'LOCK TABLE%' AND state <> 'active')");
 	$holder->query("ROLLBACK");
 	$locked = $s1->answer !~ /ERROR/ && $n1->sql("SELECT count(*) > 0 FROM pg_locks WHERE pid = $s1->{pid} AND relation = to_regclass('p$next')") eq 't';
 	last if $locked;
