@@ -4,7 +4,8 @@
 =head1 NAME
 
 PaxosUpgrade - upgrades a replicated database of an earlier release to this build, and tests that its rows, sequences, roles,
-leases, locks, change feed, extensions, large objects and subscriptions stay.  Both functions take the programs of that release, and its protocol version.
+leases, locks, change feed, extensions, large objects and subscriptions stay.  upgrade_node_by_node() and upgrade_all_at_once() take the
+programs of that release, and its protocol version.  The other functions are their steps.
 
 =cut
 
@@ -14,10 +15,11 @@ use strict;
 use warnings;
 use Exporter 'import';
 use PaxosCluster;
+use PaxosJournal 'await_journal';
 use PaxosSchema;
 use Test::More;
 
-our @EXPORT_OK = qw(upgrade_node_by_node upgrade_all_at_once);
+our @EXPORT_OK = qw(upgrade_node_by_node upgrade_all_at_once store start_tpcb await_commits crash_with_journal check_upgraded);
 
 # Every call of tpcb() updates the one branch.  It also writes back a balance that it has read, which needs the row lock.
 my $STORED = <<'SQL';
@@ -58,6 +60,7 @@ CREATE TABLE event (day int, what text) PARTITION BY RANGE (day);
 CREATE TABLE event_any PARTITION OF event DEFAULT;
 INSERT INTO event SELECT g, repeat(md5(g::text), 30) FROM generate_series(1, 1500) g;
 BEGIN; ALTER TABLE event ADD weight int DEFAULT 2; DELETE FROM event WHERE day = 1; COMMIT;
+CREATE TABLE journaled (mark text);
 CREATE SEQUENCE counter;
 SELECT setval('counter', 1000);
 SELECT paxos_kv_put('color', '"blue"');
@@ -108,7 +111,7 @@ sub store
 	return $c->node(1)->sql($c->{contents});
 }
 
-# Returns a function that stops the publisher's writer, and tests that all nodes have its rows.
+# Returns the publisher, and a function that stops its writer and tests that all nodes have its rows.
 sub subscribe
 {
 	my ($c, $n) = @_;
@@ -119,7 +122,7 @@ sub subscribe
 	$n->sql('CREATE SUBSCRIPTION s CONNECTION $$' . $p->conninfo . '$$ PUBLICATION p');
 	$n->poll_sql('SELECT srsubstate FROM pg_subscription_rel', 'r');
 	my $load = $publisher->start_load(statement => 'INSERT INTO reading SELECT $1::int + $2::int FROM pg_sleep(0.05) RETURNING true');
-	return sub {
+	return $p, sub {
 		$n->poll_sql('SELECT protocol_version FROM paxos.status', $PaxosCluster::PROTOCOL);
 		$n->sql('SELECT paxos_replicate_database()');
 		$publisher->finish_load($load);
@@ -128,6 +131,20 @@ sub subscribe
 		my $rows = 'SELECT count(*), sum(n) FROM reading';
 		is($_->sql_after_barrier($rows), $p->sql($rows), "node $_->{number} has each row of the publisher once") for $c->nodes;
 	};
+}
+
+# The subscription moves to a node of this build, and finds many transactions waiting.  It commits them in groups.
+sub apply_backlog
+{
+	my ($publisher, $n) = @_;
+	my $rows = 'SELECT count(*) FROM reading';
+	$n->sql('ALTER SUBSCRIPTION s DISABLE');
+	$publisher->poll_sql('SELECT count(*) FROM pg_replication_slots WHERE active', 0);
+	my $published = $publisher->sql("INSERT INTO reading VALUES (0);\n" x 300 . $rows);
+	$n->sql('ALTER SUBSCRIPTION s ENABLE');
+	$n->poll_sql("SELECT ($rows) >= $published");
+	is($n->sql('SELECT count(received_lsn) FROM pg_stat_subscription'), 1, "node $n->{number} applies a backlog beside the previous release");
+	return;
 }
 
 sub old_cluster
@@ -159,27 +176,107 @@ sub await_commits
 	return;
 }
 
-# Row locks, advisory locks, an ordered sequence and DDL work from each node to all others.
+# The files of a stopped server that contain this text.  Those in pg_dynshmem are memory.
+sub files_with
+{
+	my ($node, $text) = @_;
+	open my $grep, '-|', 'grep', '-rlF', '--exclude-dir=pg_dynshmem', $text, $node->datadir or die "grep: $!\n";
+	my @files = <$grep>;
+	close $grep or $? >> 8 == 1 or die "grep has failed\n";
+	return @files;
+}
+
+# Kills the follower under writers, and stops the leader.  Returns the acknowledged marks of each database.
+sub write_until_crash
+{
+	my ($c, $leader, $follower, $attempt, @databases) = @_;
+	my (%load, %marks);
+	for my $database (@databases)
+	{
+		local $c->{database} = $database;
+		$leader->poll_sql('SELECT role FROM paxos.status', 'leader');
+		await_journal($follower);
+	}
+
+	# A learner would apply the writes.
+	PaxosCluster::stand_still(split /\n/, $follower->worker_pid('learner'));
+	for my $database (@databases)
+	{
+		local $c->{database} = $database;
+		$load{$database} = $c->start_load(nodes => [$leader],
+			statement => "INSERT INTO journaled VALUES (format('<$database %s %s>', \$1::int + $attempt, \$2::int)) RETURNING true");
+	}
+	$c->await_acknowledged($_, 10) for values %load;
+	$follower->kill9;
+	$leader->stop;
+	for my $database (@databases)
+	{
+		$marks{$database} = [ map { "<$database $attempt $_->[1]>" } grep { $_->[2] eq 'A' } @{ $c->finish_load($load{$database}) } ];
+	}
+	return \%marks;
+}
+
+# One of three nodes is down.  Stops the others so that the follower has the last acknowledged write to each database's table
+# "journaled" in no file but a journal.  Returns the follower, the leader, and a function that tests that a node has all these writes.
+# While that leader stays down, they can only come from the journal.
+sub crash_with_journal
+{
+	my ($c, @databases) = @_;
+	for my $attempt (1 .. 30)
+	{
+		my $leader = $c->await_followers;
+		my ($follower) = grep { $_ != $leader } $c->alive;
+		my $marks = write_until_crash($c, $leader, $follower, $attempt, @databases);
+
+		# The journal moves to the log table several times a second, and may just have done so.
+		if (grep { join('', files_with($follower, $_->[-1])) !~ m{\A.*/pg_wal/paxos_ext\.journal\.\d+\n\z} } values %$marks)
+		{
+			$_->start for $leader, $follower;
+			next;
+		}
+		return $follower, $leader, sub {
+			my ($node) = @_;
+			for my $database (@databases)
+			{
+				my %there = map { $_ => 1 } split /\n/, $node->sql_after_barrier('TABLE journaled', database => $database);
+				is(join(' ', grep { !$there{$_} } @{ $marks->{$database} }), '', "$database: no write is lost that only a journal had");
+			}
+		};
+	}
+	die "no crash has left a write in the journal alone\n";
+}
+
+# Row locks, advisory locks, an ordered sequence, calls and DDL work from each node to all others.
 my $tables = 0;
 
 sub act_as_one
 {
 	my ($c, $name) = @_;
-	my (@rivals, @numbers, @definitions);
+	my (@rivals, @numbers, @definitions, @calls);
 	for my $n ($c->nodes)
 	{
 		my $t = 't' . ++$tables;
-		$n->sql("CREATE TABLE $t (id serial PRIMARY KEY); INSERT INTO $t DEFAULT VALUES");
+		my @others = grep { $_ != $n } $c->nodes;
+		$n->sql(<<"SQL");
+CREATE TABLE $t (id serial PRIMARY KEY, a int, b int DEFAULT 2, ab int GENERATED ALWAYS AS (a * b) STORED, bb int GENERATED ALWAYS AS (b * b) STORED);
+INSERT INTO $t (a) SELECT 0 FROM generate_series(1, 301);
+SQL
 		$n->sql("ALTER TABLE load_rows ADD of_$t int DEFAULT $tables; GRANT SELECT ON $t TO clerk; REVOKE SELECT ON $t FROM clerk");
 		my $holder = $n->session;
-		$holder->query("BEGIN; SELECT pg_advisory_xact_lock($tables) FROM $t FOR UPDATE");
-		push @rivals, map { $_->try("SELECT pg_try_advisory_xact_lock($tables); SELECT FROM $t FOR UPDATE NOWAIT") } grep { $_ != $n } $c->nodes;
-		$holder->end;
+		$holder->query("BEGIN; SELECT pg_advisory_xact_lock($tables); SELECT FROM $t WHERE id <= 300 FOR UPDATE");
+		push @rivals, map { $_->try("SELECT pg_try_advisory_xact_lock($tables), id FROM (SELECT id FROM $t FOR UPDATE SKIP LOCKED) free; SELECT FROM $t FOR UPDATE NOWAIT") } @others;
+
+		# The holder stays connected, so only its commit can release the lock.
+		$holder->query("UPDATE $t SET a = 1 WHERE id = 1; COMMIT");
+		push @calls, map { $_->sql(qq{SELECT pg_advisory_xact_lock($tables); SELECT applied FROM paxos_update_if('$t', '{"id": 1}', '{"a +=": 1}', '{"a >": 0}')}) } @others;
 		$holder->close;
+		push @calls, $n->sql(qq{SELECT applied FROM paxos_cas('$t', '{"id": 1}', '{"a": 3}', '{"a": 4}')});
+		push @calls, map { $_->sql("SELECT ab, bb FROM $t WHERE id = 1") } $c->nodes;
 		push @definitions, map { $_->try("SELECT DISTINCT of_$t = $tables FROM load_rows; SET ROLE clerk; TABLE $t") } $c->nodes;
 		push @numbers, $n->sql(q{SELECT nextval('counter')});
 	}
-	is_deeply([ map { "$_->{out} $_->{sqlstate}" } @rivals ], [ ('f 55P03') x 6 ], "$name: locks hold on the other nodes");
+	is_deeply([ map { "$_->{out} $_->{sqlstate}" } @rivals ], [ ('f|301 55P03') x 6 ], "$name: an advisory lock and 300 row locks hold on the other nodes");
+	is_deeply(\@calls, [ (("\nt") x 2, 't', ('8|4') x 3) x 3 ], "$name: the commit releases them, and calls compute generated columns on all nodes");
 	is_deeply([ map { "$_->{out} $_->{sqlstate}" } @definitions ], [ ('t 42501') x 9 ], "$name: a new column and a REVOKE reach all nodes");
 	unshift @numbers, $c->{last_number} // 1000;
 	ok(!(grep { $numbers[$_] <= $numbers[ $_ - 1 ] } 1 .. 3), "$name: the sequence ascends") or diag("@numbers");
@@ -210,8 +307,6 @@ sub check_upgraded
 	$n->sql('SELECT paxos_session_close(' . $n->sql('TABLE worker') . ')');
 	ok($n->poll_sql(q{SELECT NOT EXISTS (TABLE worker) AND NOT EXISTS (SELECT FROM paxos.locks WHERE name = 'job')}), '... until it is closed');
 	is(join('', map { $_->sql("SELECT alarm FROM $PaxosCluster::OWN_ALARMS") } $c->nodes), '', "$name: no node has an alarm");
-	PaxosSchema::same_after_snapshot($c);
-	$c->stop_all;
 	return;
 }
 
@@ -222,7 +317,7 @@ sub upgrade_node_by_node
 	my $c = old_cluster($bindir, $protocol);
 	my ($n1, $n2, $n3) = $c->nodes;
 	my $contents = store($c, $protocol);
-	my $check_subscription = subscribe($c, $n2);
+	my ($publisher, $check_subscription) = subscribe($c, $n2);
 	my $load = start_tpcb($c);
 	for my $n ($c->nodes)
 	{
@@ -248,6 +343,7 @@ sub upgrade_node_by_node
 			await_commits($c, $load);
 			act_as_one($c, "$n->{number} upgraded, " . ($leader == $n ? 'new' : 'old') . ' leader');
 		}
+		apply_backlog($publisher, $n);
 		is($n->sql('SELECT protocol_version FROM paxos.status'), $protocol, 'the old protocol stays in use');
 
 		# The only node of its version loads a snapshot, which therefore comes from the other version.
@@ -261,10 +357,12 @@ sub upgrade_node_by_node
 	await_commits($c, $load);
 	$check_subscription->();
 	check_upgraded($c, 'node by node', $contents, $c->finish_load($load));
+	PaxosSchema::same_after_snapshot($c);
+	$c->stop_all;
 	return;
 }
 
-# One node was away, one shuts down, and one crashes.
+# One node was away, one shuts down, and one crashes with writes that are only in its journal.
 sub upgrade_all_at_once
 {
 	my ($bindir, $protocol) = @_;
@@ -278,8 +376,13 @@ sub upgrade_all_at_once
 	my $load = start_tpcb($c);
 	await_commits($c, $load);
 	my $records = $c->finish_load($load);
-	$n1->kill9;
-	$c->restart_all_with(undef);
+	my ($crashed, $leader, $check_journaled) = crash_with_journal($c, $c->{database});
+	$_->run_build(undef) for $c->nodes;
+	$_->start for $crashed, $n3;
+	$c->await_followers;
+	$check_journaled->($n3);
+	$leader->start;
+	$c->await_followers;
 
 	is($n1->sql('SELECT DISTINCT extension_version FROM paxos.cluster'),
 		$protocol < 6 ? $PaxosCluster::EXTENSION : '1.4', 'only a script before 1.4 is updated at the start');
@@ -296,6 +399,8 @@ sub upgrade_all_at_once
 		$_->poll_sql(q{SELECT count(*) FROM paxos.alarms WHERE alarm = 'constraints unchecked'}, 0) for $c->nodes;
 	}
 	check_upgraded($c, 'all at once', $contents, $records);
+	PaxosSchema::same_after_snapshot($c);
+	$c->stop_all;
 	return;
 }
 

@@ -166,7 +166,7 @@ for ([ '1.0', 2, $first, @STORED ], [ '1.1', 3, $released, @STORED, @STORED_1_1 
 	my $dump = dumped($n[1]);
 	my $coordination = $release eq '1.0' ? undef : $n[1]->sql($COORDINATION);
 
-	# A crash leaves the last write in the journal of 1.1.
+	# Both crash after a write.  443 has the writes that are only in the journal of 1.1.
 	$n[0]->sql("INSERT INTO emptied VALUES (1)");
 	$_->kill9 for @n[ 1, 0 ];
 	$c->restart_all_with(undef);

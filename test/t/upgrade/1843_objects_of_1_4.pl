@@ -1,7 +1,9 @@
 # What 1.4 has left behind: copies of trigger functions (src/features/ddl/origin/copied_functions.c), and a schema that it has opened.
 use strict;
 use warnings;
+use FindBin;
 use PaxosCluster;
+use PaxosManual;
 use PaxosServer;
 use Test::More;
 
@@ -75,18 +77,22 @@ sub upgrade
 
 # ---- the queries of the release notes ----
 {
-	my $c = PaxosCluster->new(nodes => 1, builds => [$previous], conf => 'paxos.max_databases = 2');
+	my $c = PaxosCluster->new(nodes => 2, builds => [ ($previous) x 2 ], conf => 'paxos.max_databases = 2');
 	my ($node) = $c->nodes;
+	$c->await_followers;
 	$node->sql($_) for 'CREATE DATABASE opened', 'CREATE DATABASE stays';
 	$node->sql('REVOKE ALL ON SCHEMA public FROM PUBLIC', database => 'opened');
 	$node->sql($_) for 'SELECT paxos_replicate_server()', q{SELECT paxos_add_database('opened')};
-	upgrade($node);
-	$node->poll_sql(q{SELECT usable FROM paxos.databases WHERE name = 'opened'});
-	my $is_open = q{SELECT extnamespace::regnamespace FROM pg_extension WHERE extname = 'paxos_ext' AND has_schema_privilege('public', extnamespace, 'USAGE')};
-	is($node->sql(q{SELECT name FROM paxos.databases WHERE state NOT IN ('root', 'local')}), 'opened', 'a query finds the databases to check');
-	is($node->sql($is_open, database => 'opened'), 'public', 'and another the schema that 1.4 has opened');
+	my $await_usable = sub { $_->poll_sql(q{SELECT usable AND voter FROM paxos.databases WHERE name = 'opened'}) for $c->nodes };
+	$await_usable->();
+	upgrade($_) for $c->nodes;
+	$await_usable->();
+	await_in($_, 'opened', 'SELECT protocol_version FROM paxos.status', $PaxosCluster::PROTOCOL) for $c->nodes;
+	my ($to_check, $is_open) = map { $_->{text} } PaxosManual::sections("$FindBin::RealBin/../../../docs/releases.md", '1.5');
+	is($node->sql($to_check), 'opened', 'a query finds the databases to check');
+	is($_->sql($is_open, database => 'opened'), 'public', "and another the schema that 1.4 has opened on node $_->{number}") for $c->nodes;
 	$node->sql('REVOKE USAGE ON SCHEMA public FROM PUBLIC', database => 'opened');
-	is($node->sql($is_open, database => 'opened'), '', 'which can be closed again');
+	is($_->sql($is_open, database => 'opened'), '', "one REVOKE closes it again on node $_->{number}") for $c->nodes;
 }
 
 done_testing;
