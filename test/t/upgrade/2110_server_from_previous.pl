@@ -1,7 +1,7 @@
 # A replicated server of the previous release is upgraded node by node, under writers in the root and in a further database.  It has
 # prepared transactions, the settings that 1.5 has removed, and writes that are only in the journals of the first node to be upgraded.
 #
-# Fails without each of these:
+# It guards these rules:
 #	the removed settings stay defined (init.c)
 #	a large PREPARE locks whole tables until all members run 1.5 (prepared/apply.c)
 use strict;
