@@ -376,8 +376,13 @@ sub set_journal
 	print $to 'paxos.journal = ', $off ? 'off' : 'on', "\n";
 	close $to or die "$file.new: $!\n";
 	rename "$file.new", $file or die "$file: $!\n";
+	return reload($n);
+}
 
-	# The signal would end a postmaster that has only just begun; that one reads the file by itself.
+# The signal would end a postmaster that has only just begun; that one reads the files by itself.
+sub reload
+{
+	my ($n) = @_;
 	$n->reload if $n->{running} && ($n->postmaster_pid // '') eq $n->{pid};
 	return;
 }
@@ -396,7 +401,8 @@ sub set_clock
 
 new(cluster, ground, seed, seconds, kinds => [..], brisk, witness => node, log => code, leader => code):
 kinds limits the catalogue, brisk makes faults and pauses short.  With openers => [..], each act begins with one of
-those kinds, and the others only accompany them.  Even the shortest run has each opener once.  Before the first step 'clients' has to be
+those kinds, and the others only accompany them.  Even the shortest run has each opener once.  Openers can delay the schedule a
+lot, so its rest is dropped when the time is over.  Before the first step 'clients' has to be
 there, a TortureWork.
 
 =cut
@@ -426,6 +432,7 @@ sub make_plan
 	my ($t, $n, @deck, @opening_deck, %aimed) = (3, 0);
 	my %opens = map { $_ => 1 } @{ $self->{openers} // [] };
 	my @openers = grep { $opens{$_} } @{ $self->{kinds} };
+	$self->{first_acts} = @openers;
 	my @in_acts = grep { !$KINDS{$_}{beside} && !$opens{$_} } @{ $self->{kinds} };
 	while ((@in_acts || @openers) && $t < $self->{seconds} - 6 || @{ $self->{acts} // [] } < @openers)
 	{
@@ -542,6 +549,7 @@ sub step
 	for my $f (@{ $self->{active} }) { $KINDS{ $f->{kind} }{while}->($self, $f, $now) if $KINDS{ $f->{kind} }{while}; }
 	my @over = grep { my $over = $KINDS{ $_->{kind} }{over}; $now >= $_->{began} + $_->{for} && (!$over || $over->($self, $_)) } @{ $self->{active} };
 	$self->finish($_) for @over;
+	if ($self->{first_acts} && $now >= $self->{seconds}) { $self->{plan} = [ grep { defined $_->{act} && $_->{act} < $self->{first_acts} } @{ $self->{plan} } ]; }
 	while (@{ $self->{plan} } && $self->{plan}[0]{at} + $self->{late} <= $now)
 	{
 		my $f = $self->{plan}[0];

@@ -3,7 +3,7 @@
 
 =head1 NAME
 
-TortureReplicated - the faults that only a run with --replicated has.  They have the form of the catalogue in Nemesis.pm.
+TortureReplicated - the faults that only a run with --replicated or --server has.  They have the form of the catalogue in Nemesis.pm.
 
 A change of membership is a list of steps, as an administrator would take them.  Each step is repeated until it answers "t",
 because other faults can interrupt it.  One node is out at a time, and it stays in the clients' lists of hosts.
@@ -15,9 +15,10 @@ package TortureReplicated;
 use strict;
 use warnings;
 use Nemesis;
+use TortureGround;
 
 # How long a change of membership may take.  The schedule waits for it, so the other faults end meanwhile.
-my $PATIENCE = 60;
+my $PATIENCE = 180;
 
 my %LAGS = (while => \&stutter, full_length => 1);
 my %LEAVES = (whom => [qw(leader follower one)], while => \&take_step, over => sub { !@{ $_[1]{steps} } });
@@ -41,6 +42,8 @@ our %KINDS = (
 	remove_and_rejoin => { %LEAVES, for => [ 1, 2 ], begin => sub { begin_change(@_, 'removed', 'CALL paxos_rejoin()') } },
 	remove_and_join => { %LEAVES, for => [ 1, 3 ], begin => sub { begin_change(@_, '%', 'SELECT paxos_leave_cluster(force => true)') } },
 );
+
+our %KINDS_OF_SERVER = (replace_server => { %LEAVES, for => [ 1, 3 ], begin => \&begin_replacement });
 
 sub all_are_members
 {
@@ -91,35 +94,89 @@ sub stutter
 
 # ---- changes of membership ----
 
-# The node is removed, and runs the statement when its state is like the given one.  It is added if that has not done so.
-sub begin_change
+# The node is removed and added again.  $own{before} are steps in between, and $own{after} those that follow.
+sub begin_steps
 {
-	my ($nemesis, $fault, $node, $state, $statement) = @_;
+	my ($nemesis, $fault, $node, %own) = @_;
 	return 0 if !all_are_members($nemesis, $fault) || !Nemesis::hits($fault, $node);
 
 	my $name = "'node$node->{number}'";
 	my $member = "FROM paxos.members WHERE name = $name";
 	my $add = "SELECT paxos_add_member('" . $node->member_conninfo . "', $name)";
 	my @others = grep { $_ != $node } $nemesis->{cluster}->nodes;
-	my $old_id = $node->{member_id} //= $node->{number};
+	my $voters = @others + 1;
 	$fault->{steps} = [
 		{
 			what => 'is removed', on => \@others,
 			sql => "SELECT paxos_barrier(); SELECT \$\$SELECT paxos_remove_member($name)\$\$ $member \\gexec\nSELECT true",
 		},
+		@{ $own{before} },
 		{
-			what => 'has dropped its tables', on => [$node],
-			sql => "SELECT \$\$$statement\$\$ FROM paxos.status WHERE node_id = $old_id AND state LIKE '$state' \\gexec\n"
-			  . "SELECT state <> 'starting' AND node_id IS DISTINCT FROM $old_id FROM paxos.status",
-		},
-		{
-			what => 'votes again', on => \@others, last_of_all => 1,
+			what => 'votes again', on => \@others, adds => 1,
 			sql => "SELECT paxos_barrier(); SELECT \$\$$add\$\$ WHERE NOT EXISTS (SELECT $member) \\gexec\nSELECT node_id $member;\nSELECT voter $member",
+		},
+		@{ $own{after} // [] },
+
+		# Only then may the next member go.
+		{
+			what => 'has all databases', on => [$node],
+			sql => "SELECT string_agg(d::text, ' ') FROM paxos.databases d;\n"
+			  . "SELECT count(*) = 0 FROM paxos.databases WHERE state IN ('root', 'ready') AND (voter AND usable AND voters = $voters) IS NOT TRUE",
 		},
 	];
 	$fault->{restarted} = [$node];
 	$fault->{tries} = 0;
 	$fault->{next} = 0;
+	return 1;
+}
+
+# The removed node runs the statement when its state is like the given one.  It is added if that has not done so.
+sub begin_change
+{
+	my ($nemesis, $fault, $node, $state, $statement) = @_;
+	my $old_id = $node->{member_id} //= $node->{number};
+	my $leave = {
+		what => 'has dropped its tables', on => [$node],
+		sql => "SELECT \$\$$statement\$\$ FROM paxos.status WHERE node_id = $old_id AND state LIKE '$state' \\gexec\n"
+		  . "SELECT state <> 'starting' AND node_id IS DISTINCT FROM $old_id FROM paxos.status",
+	};
+	return begin_steps($nemesis, $fault, $node, before => [$leave]);
+}
+
+# While this file exists, a new server turns clients away, as "paxosctl run" makes it do.
+sub closed_conf { my ($node) = @_; return "$node->{dir}/closed.conf" }
+
+# The server dies for good, and an empty one gets its name and address.
+sub begin_replacement
+{
+	my ($nemesis, $fault, $node) = @_;
+	my $install = <<'SQL';
+SET paxos.closed = off;
+CREATE EXTENSION IF NOT EXISTS paxos_ext;
+SELECT 'CREATE ROLE node LOGIN IN ROLE paxos_peer' WHERE to_regrole('node') IS NULL \gexec
+SELECT true
+SQL
+	return begin_steps(
+		$nemesis, $fault, $node,
+		before => [ { what => 'is empty', code => \&empty_server }, { what => 'has the extension', on => [$node], sql => $install } ],
+		after => [ { what => 'admits clients', code => sub { unlink closed_conf($node); Nemesis::reload($node); 1 } } ]
+	) && Nemesis::begin_kill($nemesis, $fault, $node);
+}
+
+# Only its configuration and its server.log stay.
+sub empty_server
+{
+	my ($nemesis, $fault, $node) = @_;
+	return 0 if $node->{full};
+	my $data = $node->datadir;
+	my @kept = qw(postgresql.conf pg_hba.conf);
+	TortureGround::must('cp', '-p', (map {"$data/$_"} @kept), $node->{dir});
+	TortureGround::must('find', "$data/", "$node->{dir}/wal", '-mindepth', 1, '-delete');
+	$node->make_datadir(@{ $nemesis->{cluster}{opt}{initdb} });
+	TortureGround::must('cp', '-p', (map {"$node->{dir}/$_"} @kept), "$data/");
+	TortureGround::write_file(closed_conf($node), "paxos.closed = on\n");
+	$nemesis->{ground}->settle;
+	Nemesis::end_hold($nemesis, $fault, $node);
 	return 1;
 }
 
@@ -150,7 +207,8 @@ sub take_step
 	return give_up($nemesis, $fault, $step) if $now > $fault->{began} + $PATIENCE;
 
 	# A server that has left stays out for the length of the fault.
-	return if $now < $fault->{next} || $step->{last_of_all} && $now < $fault->{began} + $fault->{for};
+	return if $now < $fault->{next} || $step->{adds} && $now < $fault->{began} + $fault->{for};
+	return $step->{code}->($nemesis, $fault, $fault->{nodes}[0]) && end_step($nemesis, $fault) if $step->{code};
 	return start_step($fault, $step) if !$fault->{call};
 	my ($node, $call) = @{ $fault->{call} };
 	return if $node->running_sql($call);
@@ -163,9 +221,15 @@ sub take_step
 		$fault->{next} = $now + 0.2;
 		return;
 	}
-	($fault->{nodes}[0]{member_id}) = $result->{out} =~ /(\d+)\nt\z/ if $step->{last_of_all};
+	($fault->{nodes}[0]{member_id}) = $result->{out} =~ /(\d+)\nt\z/ if $step->{adds};
+	return end_step($nemesis, $fault);
+}
+
+sub end_step
+{
+	my ($nemesis, $fault) = @_;
+	my $step = shift @{ $fault->{steps} };
 	$nemesis->{log}->("      node $fault->{nodes}[0]{number} $step->{what}");
-	shift @{ $fault->{steps} };
 	return;
 }
 

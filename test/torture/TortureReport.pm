@@ -117,6 +117,7 @@ sub text
 	$out .= "recorded changes: $self->{work}{followed}\n" if $self->{work}{followed};
 	$out .= "heavy work: $self->{work}{heavy}\n" if $self->{work}{heavy};
 	$out .= "statements that saw a change: $self->{work}{definitions}\n" if $self->{work}{definitions};
+	$out .= "on the server: $self->{work}{server}\n" if $self->{work}{server};
 	$out .= "rows of the jobs: $self->{work}{jobs}\n" if $self->{work}{jobs};
 	$out .= "verify: " . ($self->{work}{verdict} // 'no verdict') . "
 ";
@@ -150,7 +151,7 @@ sub machine_line
 	for (values %{ $self->{by_kind} }) { $worst = $_->{gap} if $_->{gap} > $worst; }
 	return join ' ', 'TORTURE', "seed=$self->{seed}", "nodes=$self->{nodes}", "seconds=$self->{seconds}", 'result=' . ($wrong ? 'failed' : 'ok'),
 	  (map { "$_=$t->{$_}" } qw(operations acknowledged refused unknown)), 'elections=' . $self->elections, 'starts=' . $self->starts,
-	  (map { "txn_$_" } grep { /^(committed|aborted|unknown)=/ } split ' ', $self->{work}{cycle} // ''), (map { "locks_$_" } split ' ', $self->{work}{locked} // ''), (map { "feeds_$_" } split ' ', $self->{work}{followed} // ''), (map { "heavy_$_" } split ' ', $self->{work}{heavy} // ''), (map { "saw_$_" } split ' ', $self->{work}{definitions} // ''), (map { "stored_$_" } split ' ', $self->{work}{jobs} // ''), sprintf('longest_gap_ms=%d', 1000 * $worst), sprintf('recovery_ms=%d', 1000 * $self->{recovered}),
+	  (map { "txn_$_" } grep { /^(committed|aborted|unknown)=/ } split ' ', $self->{work}{cycle} // ''), (map { "locks_$_" } split ' ', $self->{work}{locked} // ''), (map { "feeds_$_" } split ' ', $self->{work}{followed} // ''), (map { "heavy_$_" } split ' ', $self->{work}{heavy} // ''), (map { "saw_$_" } split ' ', $self->{work}{definitions} // ''), (map { "server_$_" } split ' ', $self->{work}{server} // ''), (map { "stored_$_" } split ' ', $self->{work}{jobs} // ''), sprintf('longest_gap_ms=%d', 1000 * $worst), sprintf('recovery_ms=%d', 1000 * $self->{recovered}),
 	  (map { "fault_$_=$count{$_}" } sort keys %count), (map { "at_witness_$_=$at_witness{$_}" } sort keys %at_witness), (map { "without_effect_$_=$without{$_}" } sort keys %without), (map { 
 	# of acts of one fault alone
 	my $r = $self->{by_kind}{$_};

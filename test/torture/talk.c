@@ -24,6 +24,8 @@ const char *const told_words[3] = {"ok", "failed", "unknown"};
 
 const char *conninfos[MAX_NODES];
 int n_nodes;
+const char *databases[MAX_DATABASES];
+int n_databases;
 atomic_int stop;
 _Atomic int64_t stopped_at;
 
@@ -61,6 +63,8 @@ read_options(int argc, char **argv, Options *options)
 			options->own = atoi(v);
 		else if (strcmp(o, "--conninfo") == 0 && n_nodes < MAX_NODES)
 			conninfos[n_nodes++] = v;
+		else if (strcmp(o, "--database") == 0 && n_databases < MAX_DATABASES)
+			databases[n_databases++] = v;
 		else
 			return false;
 	}
@@ -190,7 +194,7 @@ append_option(char *list, size_t size, int node, const char *keyword)
 }
 
 PGconn *
-open_as(const char *role, int first, int listed, int patience_ms)
+open_as(const char *role, const char *database, int first, int listed, int patience_ms)
 {
 	char hosts[512] = "";
 	char ports[128] = "";
@@ -203,10 +207,11 @@ open_as(const char *role, int first, int listed, int patience_ms)
 		append_option(ports, sizeof(ports), (first + i) % n_nodes, "port");
 	}
 	snprintf(conninfo, sizeof(conninfo),
-			 "%s host=%s port=%s user=%s target_session_attrs=%s connect_timeout=3 "
+			 "%s%s%s host=%s port=%s user=%s target_session_attrs=%s connect_timeout=3 "
 			 "application_name=torture "
 			 "options='-c client_min_messages=error -c paxos.statement_timeout=%dms'",
-			 conninfos[first], hosts, ports, role, listed > 0 ? "read-write" : "any", patience_ms);
+			 conninfos[first], database != NULL ? " dbname=" : "", database != NULL ? database : "",
+			 hosts, ports, role, listed > 0 ? "read-write" : "any", patience_ms);
 
 	/* Only a blocking call goes on to the next host after connect_timeout. */
 	conn = PQconnectdb(conninfo);

@@ -13,6 +13,7 @@
 #include "libpq-fe.h"
 
 #define MAX_NODES 15
+#define MAX_DATABASES 4
 #define PATIENCE_US INT64_C(20000000)
 
 /* What came of a statement, by what its client can know. */
@@ -27,6 +28,8 @@ extern const char *const told_words[3];
 
 extern const char *conninfos[MAX_NODES];
 extern int n_nodes;
+extern const char *databases[MAX_DATABASES]; /* of --database, for a program that uses several */
+extern int n_databases;
 extern atomic_int stop; /* since stopped_at: no more is begun */
 extern _Atomic int64_t stopped_at;
 
@@ -79,9 +82,10 @@ extern PGconn *open_to(int node, int patience_ms);
 
 /*
  * A connection as this role, or NULL.  The list of hosts has so many nodes, from 'first' on, and asks for a writable server.
- * With no list (0), it leads to 'first' in whatever state that is.
+ * With no list (0), it leads to 'first' in whatever state that is.  Without a database (NULL), it is that of the conninfo.
  */
-extern PGconn *open_as(const char *role, int first, int listed, int patience_ms);
+extern PGconn *open_as(const char *role, const char *database, int first, int listed,
+					   int patience_ms);
 
 /* Another, if this one is lost or was never there; false: there is none. */
 extern bool keep_open(PGconn **conn, int node, int patience_ms);

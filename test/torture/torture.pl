@@ -1,7 +1,7 @@
 # A torture run: a cluster of real servers, clients on every node, and a nemesis.
 #
 #   torture.pl --bin DIR [--time S] [--seed N] [--nodes 3|5] [--kinds a,b] [--brisk]
-#              [--loopback] [--witness] [--relaxed | --replicated | --jobs] [--plan] [--user NAME]
+#              [--loopback] [--witness] [--relaxed | --replicated | --server | --jobs] [--plan] [--user NAME]
 #
 #   --bin       programs of scripts/lib/common.sh build_test_programs
 #   --kinds     only these kinds of faults
@@ -11,6 +11,7 @@
 #   --relaxed   with the settings that choose speed: local locks and reads, and interleaved sequences
 #   --replicated  a replicated database whose members leave and join (TortureReplicated.pm), with an application as its
 #               client (TortureApplication.pm).  The other clients need local tables and a node that stays a member
+#   --server    as --replicated, but the whole server is replicated, and members are also replaced (TortureServer.pm)
 #   --jobs      a replicated database with advisory locks, batches of row locks and a subscription (TortureJobs.pm).  It
 #               implies --loopback
 #   --plan      print the schedule, and end
@@ -40,9 +41,10 @@ use Time::HiRes qw(usleep time);
 use TortureGround;
 
 my %o = (time => 60, seed => 1, nodes => 3, clients => 4, user => (getpwuid $>)[0]);
-GetOptions(\%o, 'time=i', 'seed=i', 'nodes=i', 'bin=s', 'kinds=s', 'loopback', 'witness', 'relaxed', 'replicated', 'jobs', 'brisk', 'plan', 'clients=i', 'user=s') or exit 2;
-if ($o{replicated} && ($o{witness} || $o{relaxed})) { print STDERR "--replicated excludes --witness and --relaxed\n"; exit 2; }
-if ($o{jobs} && grep { $o{$_} } qw(witness relaxed replicated)) { print STDERR "--jobs excludes --witness, --relaxed and --replicated\n"; exit 2; }
+GetOptions(\%o, 'time=i', 'seed=i', 'nodes=i', 'bin=s', 'kinds=s', 'loopback', 'witness', 'relaxed', 'replicated', 'server', 'jobs', 'brisk', 'plan', 'clients=i', 'user=s') or exit 2;
+$o{replicated} = 1 if $o{server};
+if ($o{replicated} && ($o{witness} || $o{relaxed})) { print STDERR "--replicated and --server exclude --witness and --relaxed\n"; exit 2; }
+if ($o{jobs} && grep { $o{$_} } qw(witness relaxed replicated)) { print STDERR "--jobs excludes --witness, --relaxed, --replicated and --server\n"; exit 2; }
 $o{loopback} = 1 if $o{jobs};
 my $why_loopback = $o{loopback} ? 'as asked' : TortureGround::enter_namespaces();
 $o{loopback} = 1 if $why_loopback;
@@ -53,13 +55,15 @@ require TortureReport;
 require TortureApplication;
 require TortureJobs;
 require TortureReplicated;
+require TortureServer;
 
 my @openers;
 if ($o{replicated})
 {
 	no warnings 'once';
-	@openers = sort keys %TortureReplicated::KINDS;
-	%Nemesis::KINDS = (%Nemesis::KINDS, %TortureReplicated::KINDS);
+	my %kinds = (%TortureReplicated::KINDS, $o{server} ? %TortureReplicated::KINDS_OF_SERVER : ());
+	@openers = sort keys %kinds;
+	%Nemesis::KINDS = (%Nemesis::KINDS, %kinds);
 }
 delete $Nemesis::KINDS{stop_client} if $o{replicated} || $o{jobs};		# there are no clients of locks.c
 
@@ -108,7 +112,7 @@ sub main
 		slow_disk => -e "$o{bin}/slow_disk.so" ? "$o{bin}/slow_disk.so" : undef, wall_clock => -e "$o{bin}/wall_clock.so" ? "$o{bin}/wall_clock.so" : undef);
 	$ground = $o{loopback} ? TortureGround::Loopback->new(%g) : TortureGround::Namespaces->new(%g);
 
-	say_("torture: $o{nodes} nodes, " . ($o{witness} ? 'a witness among them, ' : '') . ($o{replicated} ? 'a replicated database, ' : $o{relaxed} ? 'relaxed settings, ' : '') . "$o{time} s, seed $o{seed}, " . ($o{loopback} ? "on loopback ($why_loopback)" : 'each in its own network namespace'));
+	say_("torture: $o{nodes} nodes, " . ($o{witness} ? 'a witness among them, ' : '') . ($o{server} ? 'a replicated server, ' : $o{replicated} ? 'a replicated database, ' : $o{relaxed} ? 'relaxed settings, ' : '') . "$o{time} s, seed $o{seed}, " . ($o{loopback} ? "on loopback ($why_loopback)" : 'each in its own network namespace'));
 	$cluster = PaxosCluster->new(nodes => $o{nodes}, fsync => 1, ground => $ground, relay => $o{loopback}, impatient => 1, initdb => ['--wal-segsize=4'], prepare => \&prepare_node,
 		conf => <<'END');
 max_wal_size = 128MB
@@ -138,7 +142,7 @@ END
 	wrong($_) for $o{replicated} || $o{jobs} ? () : $ground->prove($cluster);
 
 	# ---- the run -------------------------------------------------------------
-	$work = ($o{jobs} ? 'TortureJobs' : $o{replicated} ? 'TortureApplication' : 'TortureWork')->new(cluster => $cluster, ground => $ground, dir => $dir, clients => $o{clients}, seed => $o{seed}, bin => $o{bin}, brisk => $o{brisk});
+	$work = ($o{jobs} ? 'TortureJobs' : $o{server} ? 'TortureServer' : $o{replicated} ? 'TortureApplication' : 'TortureWork')->new(cluster => $cluster, ground => $ground, dir => $dir, clients => $o{clients}, seed => $o{seed}, bin => $o{bin}, brisk => $o{brisk});
 	$work->prepare;
 	$nemesis->{clients} = $work;
 	$ground->settle;
@@ -194,6 +198,8 @@ sub prepare_node
 	$node->conf("include_if_exists = '" . Nemesis::journal_conf($node) . "'");
 	$node->conf("paxos.read_consistency = local\npaxos.row_locks = local\npaxos.sequences = interleaved") if $o{relaxed};
 	$node->conf('wal_retrieve_retry_interval = 200ms') if $o{jobs};
+	$node->conf("paxos.max_databases = 8\nmax_connections = 250\nmax_prepared_transactions = 10") if $o{server};
+	$node->conf("include_if_exists = '" . TortureReplicated::closed_conf($node) . "'") if $o{server};
 	$node->conf('paxos.witness = on') if $node->{witness};
 	$node->{preferred} = $o{seed} % 2 == 0 && $node->{number} == 1;
 	$node->conf('paxos.leader_priority = 10') if $node->{preferred};
