@@ -400,8 +400,8 @@ sub set_clock
 =pod
 
 new(cluster, ground, seed, seconds, kinds => [..], brisk, witness => node, log => code, leader => code):
-kinds limits the catalogue, brisk makes faults and pauses short.  With openers => [..], each act begins with one of
-those kinds, and the others only accompany them.  Even the shortest run has each opener once.  Openers can delay the schedule a
+kinds limits the catalogue, brisk makes faults and pauses short.  With openers => [..] and opening_every => n, every n-th act
+begins with one of those kinds, and the others only accompany them or fill the acts in between.  Even the shortest run has each opener once.  Openers can delay the schedule a
 lot, so its rest is dropped when the time is over.  Before the first step 'clients' has to be
 there, a TortureWork.
 
@@ -432,15 +432,16 @@ sub make_plan
 	my ($t, $n, @deck, @opening_deck, %aimed) = (3, 0);
 	my %opens = map { $_ => 1 } @{ $self->{openers} // [] };
 	my @openers = grep { $opens{$_} } @{ $self->{kinds} };
-	$self->{first_acts} = @openers;
 	my @in_acts = grep { !$KINDS{$_}{beside} && !$opens{$_} } @{ $self->{kinds} };
-	while ((@in_acts || @openers) && $t < $self->{seconds} - 6 || @{ $self->{acts} // [] } < @openers)
+	my $every = @in_acts && $self->{opening_every} || 1;
+	$self->{first_acts} = @openers && $#openers * $every + 1;
+	while ((@in_acts || @openers) && $t < $self->{seconds} - 6 || @{ $self->{acts} //= [] } < $self->{first_acts})
 	{
 		my $count = $r->below(100) < 50 ? 1 : $r->below(100) < 70 ? 2 : 3;
 		my $act_ends = $t;
 		for my $i (1 .. (@in_acts ? $count : 1))
 		{
-			my ($deck, @all) = $i == 1 && @openers ? (\@opening_deck, @openers) : (\@deck, @in_acts);
+			my ($deck, @all) = $i == 1 && @openers && @{ $self->{acts} //= [] } % $every == 0 ? (\@opening_deck, @openers) : (\@deck, @in_acts);
 			@$deck = $r->shuffled(@all) unless @$deck;
 			my $kind = shift @$deck;
 			my $k = $KINDS{$kind};

@@ -143,8 +143,15 @@ sub begin_change
 	return begin_steps($nemesis, $fault, $node, before => [$leave]);
 }
 
-# While this file exists, a new server turns clients away, as "paxosctl run" makes it do.
-sub closed_conf { my ($node) = @_; return "$node->{dir}/closed.conf" }
+# A new server turns clients away until it votes, as "paxosctl run" makes it do.  The file is not on the node's disk, which may be full.
+sub set_closed
+{
+	my ($node, $closed) = @_;
+	my $file = "$node->{dir}/closed.conf";
+	TortureGround::write_file($file, $closed ? "paxos.closed = on\n" : '');
+	Nemesis::reload($node);
+	return $file;
+}
 
 # The server dies for good, and an empty one gets its name and address.
 sub begin_replacement
@@ -159,7 +166,7 @@ SQL
 	return begin_steps(
 		$nemesis, $fault, $node,
 		before => [ { what => 'is empty', code => \&empty_server }, { what => 'has the extension', on => [$node], sql => $install } ],
-		after => [ { what => 'admits clients', code => sub { unlink closed_conf($node); Nemesis::reload($node); 1 } } ]
+		after => [ { what => 'admits clients', code => sub { set_closed($node, 0) } } ]
 	) && Nemesis::begin_kill($nemesis, $fault, $node);
 }
 
@@ -174,7 +181,7 @@ sub empty_server
 	TortureGround::must('find', "$data/", "$node->{dir}/wal", '-mindepth', 1, '-delete');
 	$node->make_datadir(@{ $nemesis->{cluster}{opt}{initdb} });
 	TortureGround::must('cp', '-p', (map {"$node->{dir}/$_"} @kept), "$data/");
-	TortureGround::write_file(closed_conf($node), "paxos.closed = on\n");
+	set_closed($node, 1);
 	$nemesis->{ground}->settle;
 	Nemesis::end_hold($nemesis, $fault, $node);
 	return 1;

@@ -82,7 +82,7 @@ sub gaps
 			$first_after //= $last if $last >= $ends;
 		}
 		$gap = $to - $last if $to - $last > $gap;
-		$recovery = ($first_after // $to) - $ends;
+		$recovery = ($first_after // $to) - $ends if $to > $ends;		# or the next act has begun first
 		my %kinds = map { $_->{kind} => 1 } @{ $acts[$x] };
 		my $name = keys %kinds == 1 && @{ $acts[$x] } == 1 ? (keys %kinds)[0] : 'several at once';
 		my $r = $self->{by_kind}{$name} //= {};

@@ -38,6 +38,7 @@ INSERT INTO torture_till VALUES (1, 0), (2, 0);
 SQL
 
 my $WITH_CALLS = 'depot';
+my $DATABASES_AT_A_TIME = 6;
 
 sub databases { my ($self) = @_; return $self->databases_with_orders, $WITH_CALLS }
 sub databases_with_orders { my ($self) = @_; return $self->{cluster}{database}, 'shop' }
@@ -155,7 +156,7 @@ sub check
 	(undef, $self->{count}) = TortureTenants::check(@tenants);
 
 	# Each database has workers of its own.
-	$_ *= 2 * $self->databases for values %ended;
+	$_ *= $DATABASES_AT_A_TIME for values %ended;
 
 	# verify wants no prepared transaction, and waits until the databases of all nodes have settled.
 	my @wrong = map { my $database = $_; or_error(sub { $self->check_payments($database) }) } $self->databases_with_orders;

@@ -119,7 +119,7 @@ max_wal_size = 128MB
 min_wal_size = 32MB
 checkpoint_timeout = 30s
 max_connections = 80
-log_line_prefix = '%m [%p] %e %b %q%a '
+log_line_prefix = '%m %u [%p] %e %b %q%a '
 log_checkpoints = off
 log_autovacuum_min_duration = -1
 paxos.trace = roles
@@ -130,7 +130,7 @@ END
 	say_("  NOT HERE: $_: $ground->{missing}{$_}") for sort keys %{ $ground->{missing} };
 
 	my $nemesis = Nemesis->new(cluster => $cluster, ground => $ground, seed => $o{seed}, seconds => $o{time}, log => \&note_, leader => \&leader,
-		witness => (grep { $_->{witness} } $cluster->nodes)[0] // undef, kinds => [ split /,/, $o{kinds} // '' ], openers => \@openers, brisk => $o{brisk});
+		witness => (grep { $_->{witness} } $cluster->nodes)[0] // undef, kinds => [ split /,/, $o{kinds} // '' ], openers => \@openers, opening_every => $o{server} ? 3 : 1, brisk => $o{brisk});
 	say_("  left out: $_ ($nemesis->{left_out}{$_})") for sort keys %{ $nemesis->{left_out} };
 	open my $f, '>', "$dir/schedule" or die $!;
 	print $f $nemesis->schedule;
@@ -199,7 +199,7 @@ sub prepare_node
 	$node->conf("paxos.read_consistency = local\npaxos.row_locks = local\npaxos.sequences = interleaved") if $o{relaxed};
 	$node->conf('wal_retrieve_retry_interval = 200ms') if $o{jobs};
 	$node->conf("paxos.max_databases = 8\nmax_connections = 250\nmax_prepared_transactions = 10") if $o{server};
-	$node->conf("include_if_exists = '" . TortureReplicated::closed_conf($node) . "'") if $o{server};
+	$node->conf("include = '" . TortureReplicated::set_closed($node, 0) . "'") if $o{server};
 	$node->conf('paxos.witness = on') if $node->{witness};
 	$node->{preferred} = $o{seed} % 2 == 0 && $node->{number} == 1;
 	$node->conf('paxos.leader_priority = 10') if $node->{preferred};
