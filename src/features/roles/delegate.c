@@ -43,6 +43,7 @@
 #include "roles/origin.h"
 #include "roles/taking.h"
 #include "roles/verdict.h"
+#include "writeset/cancel.h"
 #include "writeset/capture.h"
 
 /* Nobody announces that a worker has become free, and parallel queries compete for it. */
@@ -261,6 +262,7 @@ serve(const void *argument)
 	const Request *request = argument;
 	PaxosDelegated answer;
 
+	paxos_cancel_note_client(); /* so that a cancellation by the learner becomes 40001 in the commit, too */
 	SetCurrentStatementStartTimestamp();
 	StartTransactionCommand();
 	if (request->timeout_ms > 0)

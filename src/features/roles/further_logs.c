@@ -104,32 +104,67 @@ give_up_if_dropped(int cluster)
 						errmsg("the database has been dropped concurrently")));
 }
 
-static void
-call_worker(void *change)
+typedef struct Call
 {
+	PaxosDatabaseFunction function;
+	const void *argument;
+	Size size;
+	char *answer;
+} Call;
+
+static void
+call_worker(void *arg)
+{
+	Call *call = arg;
 	int cluster = paxos_place_numbered(at_database);
 	PaxosDatabasePlace place;
 
 	if (!paxos_place_get(cluster, &place))
 		ereport(ERROR, (errcode(ERRCODE_CANNOT_CONNECT_NOW),
 						errmsg("a database is missing on this node")));
-	(void) paxos_database_worker_call(cluster, place.database, record_here, change, sizeof(Change));
+	call->answer = paxos_database_worker_call(cluster, place.database, call->function,
+											  call->argument, call->size);
 }
 
-/* The database can be starting, or be held off for a copy.  A database worker leaves nothing behind, and a second entry does no harm. */
+/* Returns the error, unless the database has been dropped.  A database worker leaves nothing behind. */
 static ErrorData *
-record_in(int64 number, Change *change)
+try_call(int64 number, Call *call)
+{
+	void (*watch)(int cluster) = paxos_database_worker_watch;
+	ErrorData *error;
+
+	at_database = number;
+	paxos_database_worker_watch = give_up_if_dropped;
+	error = paxos_intercept_error(call_worker, call);
+	paxos_database_worker_watch = watch;
+	return error != NULL && (error->sqlerrcode == ERRCODE_QUERY_CANCELED || !is_dropped()) ? error
+																						   : NULL;
+}
+
+char *
+paxos_call_unless_dropped(int64 number, PaxosDatabaseFunction function, const void *argument,
+						  Size size)
+{
+	Call call = {function, argument, size};
+	ErrorData *error = try_call(number, &call);
+
+	if (error != NULL)
+		ReThrowError(error);
+	return call.answer;
+}
+
+/* The database can be starting, or be held off for a copy.  A second entry does no harm. */
+static ErrorData *
+record_in(int64 number, const Change *change)
 {
 	px_usec deadline = paxos_order_deadline();
 
-	at_database = number;
 	for (;;)
 	{
-		ErrorData *error = paxos_intercept_error(call_worker, change);
+		ErrorData *error = try_call(number, &(Call){record_here, change, sizeof(Change)});
 
-		if (error == NULL || is_dropped())
-			return NULL;
-		if (error->sqlerrcode == ERRCODE_QUERY_CANCELED || paxos_now_us() > deadline)
+		if (error == NULL || error->sqlerrcode == ERRCODE_QUERY_CANCELED ||
+			paxos_now_us() > deadline)
 			return error;
 		FreeErrorData(error);
 		PAXOS_SLEEP(RETRY_MS, "PaxosDefinition");
@@ -140,7 +175,6 @@ record_in(int64 number, Change *change)
 void
 paxos_further_logs_record(const List *unconfirmed)
 {
-	void (*watch)(int cluster) = paxos_database_worker_watch;
 	ResourceOwner owner = CurrentResourceOwner;
 	px_slot slot = Max(paxos_applied_here(), pg_atomic_read_u64(&paxos_shared->defined_at));
 	Change change = {paxos_stamp(PAXOS_ROOT, slot)};
@@ -157,7 +191,6 @@ paxos_further_logs_record(const List *unconfirmed)
 
 	/* The client can have begun another transaction, and that can have failed. */
 	CurrentResourceOwner = NULL;
-	paxos_database_worker_watch = give_up_if_dropped;
 	PG_TRY();
 	{
 		for (int i = 0; i < listing.n; i++)
@@ -174,7 +207,6 @@ paxos_further_logs_record(const List *unconfirmed)
 	PG_FINALLY();
 	{
 		CurrentResourceOwner = owner;
-		paxos_database_worker_watch = watch;
 	}
 	PG_END_TRY();
 }

@@ -7,10 +7,16 @@
 
 #include "nodes/pg_list.h"
 
+#include "base/database_worker.h"
+
 /* In the transaction of the root that makes the change. */
 extern void paxos_further_logs_prepare(void);
 
 /* After it, for the IDs of those members.  Needs no transaction. */
 extern void paxos_further_logs_record(const List *unconfirmed);
+
+/* Calls the function in the further database of this number.  Returns NULL if that database is dropped meanwhile. */
+extern char *paxos_call_unless_dropped(int64 number, PaxosDatabaseFunction function,
+									   const void *argument, Size size);
 
 #endif /* PAXOS_ROLES_FURTHER_LOGS_H */

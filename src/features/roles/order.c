@@ -49,6 +49,7 @@
 #include "roles/change.h"
 #include "roles/ddl_pause.h"
 #include "roles/decision.h"
+#include "roles/further_logs.h"
 #include "roles/order.h"
 #include "roles/replicated.h"
 #include "session/wait.h"
@@ -136,12 +137,8 @@ paxos_roles_catch_up(void)
 		return;
 	settled_listing(&listing);
 	for (int i = 0; i < listing.n; i++)
-	{
-		int cluster = paxos_place_numbered(listing.rows[i].number);
-
-		if (cluster >= 0)
-			paxos_catch_up_in(cluster);
-	}
+		(void) paxos_call_unless_dropped(listing.rows[i].number, catch_up, NULL, 0);
+	AcceptInvalidationMessages();
 }
 
 static char *
@@ -266,14 +263,13 @@ paxos_order_before_attempt(void)
 		paused_set = 0;
 		for (int i = 0; i < listing.n; i++)
 		{
-			int cluster = paxos_place_numbered(listing.rows[i].number);
+			const char *stamp = paxos_call_unless_dropped(listing.rows[i].number, submit_pause,
+														  &epoch, sizeof(epoch));
 
-			if (cluster < 0)
-				continue; /* it has just been dropped */
+			if (stamp == NULL)
+				continue; /* the next round has the new list */
 			awaited[2 * order.n_awaited] = (uint64) listing.rows[i].number;
-			awaited[2 * order.n_awaited++ + 1] = strtou64(
-				paxos_database_worker_call_in(cluster, submit_pause, &epoch, sizeof(epoch)), NULL,
-				10);
+			awaited[2 * order.n_awaited++ + 1] = strtou64(stamp, NULL, 10);
 		}
 		(void) submit(order);
 		paused_set = digest_of(&listing);

@@ -236,6 +236,11 @@ paxos_poll_read_index(void)
 	if (state == PAXOS_CELL_FREE || state == PAXOS_CELL_DONE)
 	{
 		asked = paxos_queue->cells[begin_read(0)].generation;
+
+		/* The caller may lose interest before the answer comes. */
+		LWLockAcquire(paxos_queue_lock, LW_EXCLUSIVE);
+		paxos_queue->cells[number].abandoned = true;
+		LWLockRelease(paxos_queue_lock);
 		RESUME_INTERRUPTS();
 	}
 	return false;

@@ -128,4 +128,20 @@ await_databases('d', $n1, $n2);
 kill 'CONT', $proposer;
 is($n1->finish_sql($dropping)->{err} . databases_of($n3), 'd', 'a launcher does not wait for a database that is gone');
 
+# ---- or while a role statement does ----
+$n1->sql('GRANT pg_monitor TO leaver');
+for my $statement ('REVOKE pg_monitor FROM leaver', 'DROP ROLE leaver')
+{
+	$n1->sql('CREATE DATABASE e');
+	await_databases('d e', $n3);
+	$proposer = worker_of($n3, 'proposer', 'e');
+	PaxosCluster::stand_still($proposer);
+	my $taking = $n3->start_sql($statement);
+	worker_of($n3, 'errand', 'e');
+	$dropping = $n1->start_sql('DROP DATABASE e WITH (FORCE)');
+	await_databases('d', $n1, $n2);
+	kill 'CONT', $proposer;
+	is($n1->finish_sql($dropping)->{err} . $n3->finish_sql($taking)->{err}, '', "nor does $statement");
+}
+
 done_testing();

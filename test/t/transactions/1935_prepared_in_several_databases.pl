@@ -40,6 +40,13 @@ PaxosCluster::poll('its time is over', sub {
 	!$n1->running_sql($drop) || $n1->sql(q{SELECT now() > query_start + interval '2.5s' FROM pg_stat_activity WHERE application_name = 'drop'}) eq 't';
 });
 ok($n1->running_sql($drop), 'DROP ROLE waits for CREATE DATABASE beyond paxos.statement_timeout');
+
+# A worker of the root waits in place of this session, with the role locked.
+my $delegated = $n1->start_sql('ALTER ROLE other NOINHERIT', database => 'd');
+$n1->poll_sql(q{SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'paxos role statement' AND backend_xid IS NOT NULL
+	AND wait_event_type = 'Extension' AND now() > backend_start + interval '1s'}, 1);
+$n2->sql('SET paxos.row_locks = local; ALTER ROLE other CREATEDB');
+is($n1->finish_sql($delegated)->{sqlstate}, '40001', 'one that is in the way of the log meanwhile can be retried');
 kill 'CONT', @launchers;
 is($n1->finish_sql($create)->{err} . $n1->finish_sql($drop)->{err}, '', 'and both succeed');
 
