@@ -198,7 +198,7 @@ sub prepare_node
 	$node->conf("include_if_exists = '" . Nemesis::journal_conf($node) . "'");
 	$node->conf("paxos.read_consistency = local\npaxos.row_locks = local\npaxos.sequences = interleaved") if $o{relaxed};
 	$node->conf('wal_retrieve_retry_interval = 200ms') if $o{jobs};
-	$node->conf("paxos.max_databases = 8\nmax_connections = 250\nmax_prepared_transactions = 10") if $o{server};
+	$node->conf("paxos.max_databases = 10\nmax_connections = 300\nmax_prepared_transactions = 10") if $o{server};
 	$node->conf('recovery_init_sync_method = syncfs') if $o{server} && !$o{loopback};		# thousands of files, on a filesystem of their own
 	$node->conf("include = '" . TortureReplicated::set_closed($node, 0) . "'") if $o{server};
 	$node->conf('paxos.witness = on') if $node->{witness};
