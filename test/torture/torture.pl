@@ -112,8 +112,16 @@ sub main
 		slow_disk => -e "$o{bin}/slow_disk.so" ? "$o{bin}/slow_disk.so" : undef, wall_clock => -e "$o{bin}/wall_clock.so" ? "$o{bin}/wall_clock.so" : undef);
 	$ground = $o{loopback} ? TortureGround::Loopback->new(%g) : TortureGround::Namespaces->new(%g);
 
+	# The relay is one process, and on a busy machine cannot keep up with the connections of many databases.
+	my $relay = $o{loopback} && !$o{server};
+	for my $feature ($o{loopback} && !$relay ? qw(partition latency) : ())
+	{
+		delete $ground->{features}{$feature};
+		$ground->{missing}{$feature} = 'needs root on a replicated server';
+	}
+
 	say_("torture: $o{nodes} nodes, " . ($o{witness} ? 'a witness among them, ' : '') . ($o{server} ? 'a replicated server, ' : $o{replicated} ? 'a replicated database, ' : $o{relaxed} ? 'relaxed settings, ' : '') . "$o{time} s, seed $o{seed}, " . ($o{loopback} ? "on loopback ($why_loopback)" : 'each in its own network namespace'));
-	$cluster = PaxosCluster->new(nodes => $o{nodes}, fsync => 1, ground => $ground, relay => $o{loopback}, impatient => 1, initdb => ['--wal-segsize=4'], prepare => \&prepare_node,
+	$cluster = PaxosCluster->new(nodes => $o{nodes}, fsync => 1, ground => $ground, relay => $relay, impatient => 1, initdb => ['--wal-segsize=4'], prepare => \&prepare_node,
 		conf => <<'END');
 max_wal_size = 128MB
 min_wal_size = 32MB

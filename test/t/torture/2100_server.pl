@@ -51,7 +51,7 @@ my $dir = "$ENV{PAXOS_WORK}/torture-server-$$";
 mkdir $dir or die "$dir: $!\n";
 local $ENV{PAXOS_WORK} = $dir;
 open my $out, '-|', $^X, "$FindBin::Bin/../../torture/torture.pl", '--bin', dirname($ENV{PAXOS_LOAD}),
-  qw(--server --loopback --brisk --time 40 --seed 1 --kinds), join(',', qw(replace_server lagging_apply isolate_leader end_role))
+  qw(--server --loopback --brisk --time 40 --seed 1 --kinds), join(',', qw(replace_server lagging_apply kill_leader end_role))
   or die "fork: $!\n";
 my @lines = <$out>;
 close $out;
