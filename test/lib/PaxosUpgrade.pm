@@ -19,7 +19,7 @@ use PaxosJournal 'await_journal';
 use PaxosSchema;
 use Test::More;
 
-our @EXPORT_OK = qw(upgrade_node_by_node upgrade_all_at_once store start_tpcb await_commits crash_with_journal check_upgraded);
+our @EXPORT_OK = qw(upgrade_node_by_node upgrade_all_at_once store start_tpcb await_commits crash_with_journal check_constraints check_upgraded);
 
 # Every call of tpcb() updates the one branch.  It also writes back a balance that it has read, which needs the row lock.
 my $STORED = <<'SQL';
@@ -194,7 +194,13 @@ sub write_until_crash
 	for my $database (@databases)
 	{
 		local $c->{database} = $database;
-		$leader->poll_sql('SELECT role FROM paxos.status', 'leader');
+
+		# The databases of a server can have different leaders.
+		PaxosCluster::poll("node $leader->{number} leads $database", sub {
+			return 1 if $leader->sql('SELECT role FROM paxos.status') eq 'leader';
+			$follower->try("SELECT paxos_transfer_leadership('node$leader->{number}')");
+			return 0;
+		});
 		await_journal($follower);
 	}
 
@@ -362,6 +368,17 @@ sub upgrade_node_by_node
 	return;
 }
 
+# The step of the release notes for NOT NULL constraints, which is due on PostgreSQL 17 and later.
+sub check_constraints
+{
+	my ($c) = @_;
+	return if !$c->node(1)->sql('SELECT count(*) FROM paxos.unchecked_not_null');
+	$c->node(1)->sql('SELECT paxos_replicate_not_null()');
+	$_->poll_sql('SELECT count(*) FROM paxos.unchecked_not_null', 0) for $c->nodes;
+	$_->poll_sql(q{SELECT count(*) FROM paxos.alarms WHERE alarm = 'constraints unchecked'}, 0) for $c->nodes;
+	return;
+}
+
 # One node was away, one shuts down, and one crashes with writes that are only in its journal.
 sub upgrade_all_at_once
 {
@@ -390,14 +407,7 @@ sub upgrade_all_at_once
 	is($n3->sql('SELECT state FROM paxos.snapshot_progress'), 'none', '... the last one from the old log');
 	$_->sql('ALTER EXTENSION paxos_ext UPDATE') for $c->nodes;
 	is_deeply(PaxosSchema::schema_of($n1), $schema, 'the schema is dumped as before');
-
-	# The step of the release notes, which is due on PostgreSQL 17 and later.
-	if ($n1->sql('SELECT count(*) FROM paxos.unchecked_not_null'))
-	{
-		$n1->sql('SELECT paxos_replicate_not_null()');
-		$_->poll_sql('SELECT count(*) FROM paxos.unchecked_not_null', 0) for $c->nodes;
-		$_->poll_sql(q{SELECT count(*) FROM paxos.alarms WHERE alarm = 'constraints unchecked'}, 0) for $c->nodes;
-	}
+	check_constraints($c);
 	check_upgraded($c, 'all at once', $contents, $records);
 	PaxosSchema::same_after_snapshot($c);
 	$c->stop_all;

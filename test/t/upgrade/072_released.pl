@@ -5,6 +5,7 @@
 use strict;
 use warnings;
 use PaxosCluster;
+use PaxosUpgrade 'check_constraints';
 use Test::More;
 
 my $first = $ENV{PAXOS_FIRST_BINDIR} or die "PAXOS_FIRST_BINDIR is not set (run scripts/test)\n";
@@ -175,6 +176,7 @@ for ([ '1.0', 2, $first, @STORED ], [ '1.1', 3, $released, @STORED, @STORED_1_1 
 	is(dumped($n[1]), $dump, "$release: the same is dumped as before");
 	is($n[2]->sql("SELECT state FROM paxos.snapshot_progress"), 'none', "$release: without a snapshot");
 	is($n[2]->sql("SELECT applied, current->>'value' FROM paxos_kv_cas('colour', '\"blue\"', '\"green\"', '7f3a6f0e-1111-4222-8333-444455556666')"), 't|green', "$release: a request id is remembered");
+	check_constraints($c);
 	for my $n (@n)
 	{
 		my $id = $n->id;
