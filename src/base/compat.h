@@ -145,6 +145,13 @@ typedef struct Constraint PaxosAlterConstraint;
 #define PaxosCopyHasDefault(state, i) true
 #endif
 
+/* Whether the executor would find that the user has the privileges that a plan needs. */
+#if PG_VERSION_NUM >= 160000
+#define PaxosPlanIsPermitted(stmt) ExecCheckPermissions((stmt)->rtable, (stmt)->permInfos, false)
+#else
+#define PaxosPlanIsPermitted(stmt) ExecCheckRTPerms((stmt)->rtable, false)
+#endif
+
 /* A wait event set that lives until it is freed. */
 #if PG_VERSION_NUM >= 170000
 #define PaxosCreateWaitEventSet(n_events) CreateWaitEventSet(NULL, (n_events))

@@ -13,7 +13,8 @@
  *													only in a replicated database
  *
  * The last two exceptions keep monitoring and repair working.  Privileges are not part of a plan: PostgreSQL checks them when
- * the executor starts, which is after the wait.
+ * the executor starts, which is after the wait.  On an unavailable node, a statement that they forbid also waits, as it would never
+ * come to the check at its commit.
  *
  * State: the client's message for which a plan was last confirmed.
  */
@@ -38,12 +39,14 @@
 #include "catalog/pg_subscription_rel.h"
 #include "catalog/pg_trigger.h"
 #include "catalog/pg_type.h"
+#include "executor/executor.h"
 #include "miscadmin.h"
 #include "parser/parsetree.h"
 #include "tcop/utility.h"
 
 #include "acceptor/log.h"
 #include "acceptor/staleness.h"
+#include "base/compat.h"
 #include "base/error.h"
 #include "base/require.h"
 #include "base/settings.h"
@@ -168,6 +171,21 @@ writes(const PlannedStmt *stmt)
 }
 
 static bool
+may_lack_grant(const PlannedStmt *stmt)
+{
+	ListCell *lc;
+
+	foreach (lc, stmt->rtable)
+	{
+		const RangeTblEntry *rte = lfirst_node(RangeTblEntry, lc);
+
+		if (rte->rtekind == RTE_RELATION && paxos_is_consensus_table(rte->relid))
+			return !PaxosPlanIsPermitted(stmt);
+	}
+	return false;
+}
+
+static bool
 hears_leader(void)
 {
 	px_acceptor acceptor = paxos_acceptor_look();
@@ -195,7 +213,9 @@ paxos_definitions_check(QueryDesc *query, bool reads)
 	if (stands_aside())
 		return;
 	is_write = writes(stmt);
-	if (is_write || reads)
+	if (unlikely(paxos_request_began_unavailable()) && may_lack_grant(stmt))
+		waits = true;
+	else if (is_write || reads)
 		waits = paxos_message_has_waited() || paxos_plan_is_in_doubt(&as_of);
 	else
 		waits = stmt->commandType == CMD_SELECT && paxos_reads_are_transparent() &&

@@ -140,7 +140,21 @@ $user->query('SET paxos.row_locks = cluster; UPDATE salary SET amount = 1');
 $late->poll_sql('SELECT NOT connected FROM paxos.members WHERE node_id = ' . $origin->id);
 after_ddl('CREATE TABLE novel AS SELECT 1', 'postgres', [ 'a new table is found', 'TABLE novel', qr/\A1\z/ ]);
 
+# A node that has given up waiting before each request must not refuse by the privileges that it knows.
+my %writes = ('the fast path' => 'INSERT INTO post VALUES (8)', 'a write set' => 'INSERT INTO keyless VALUES (8)');
+my %clerks = map { $_ => $late->session(user => 'clerk') } keys %writes;
+$cluster->cut([ $origin->id, $leader->id ], [ $late->id ]);
+$admin->query('GRANT INSERT ON post, keyless TO clerk');
+for my $path (sort keys %writes)
+{
+	my $clerk = $clerks{$path};
+	PaxosCluster::poll('the node is unavailable', sub { $clerk->query('TABLE nowhere') =~ /57P03/ });
+	$clerk->ask($writes{$path});
+	my $waits = "SELECT wait_event_type FROM pg_stat_activity WHERE pid = $clerk->{pid}";
+	PaxosCluster::poll('the statement waits', sub { $clerk->answered || $watcher->query($waits) eq 'Extension' });
+}
 $cluster->heal;
+is($clerks{$_}->answer, '', "$_ has a privilege that was granted while its node was cut off") for sort keys %writes;
 $cluster->await_equal;
 $cluster->stop_all;
 
