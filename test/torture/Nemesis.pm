@@ -335,7 +335,7 @@ sub signal_process
 	my $hit = 0;
 	for my $n (hits($fault, @nodes))
 	{
-		my @p = $self->processes($n, $fault->{args}{which});
+		my @p = $self->processes($n, $fault->{title} // $fault->{args}{which});
 		next unless @p;
 		# Any of an acceptor's backends, drawn by the fault's own number.
 		my $pid = $p[ $fault->{draw} % @p ];

@@ -59,6 +59,9 @@ sub begin_lag
 	my ($nemesis, $fault, $node) = @_;
 	@$fault{qw(lagging next)} = ($node, 0);
 	$fault->{args}{which} = 'learner';
+
+	# Of a server's learners, the root's matters most: the other databases then go on with outdated roles.
+	$fault->{title} = 'learner(?! of )' if $fault->{draw} % 2 == 0;
 	return all_are_members($nemesis, $fault) && Nemesis::hits($fault, $node);
 }
 

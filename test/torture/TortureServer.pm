@@ -24,6 +24,7 @@ use TortureTenants;
 my $SERVER = <<'SQL';
 SELECT paxos_replicate_server();
 CREATE ROLE landlord LOGIN CREATEROLE CREATEDB IN ROLE pg_signal_backend;
+CREATE ROLE guest ADMIN landlord;
 CREATE DATABASE shop;
 CREATE DATABASE depot OWNER app;
 SQL
@@ -141,6 +142,20 @@ sub check_tenants
 	  TortureApplication::finding('a transaction with a role and a row has taken effect in part', map { $self->halves($_) } $self->served);
 }
 
+# The clients retry for ever, so they would not notice that one kind of statement has stopped working.  Dies if one fails.
+sub check_administration
+{
+	my ($self) = @_;
+	for my $node ($self->served)
+	{
+		my $name = "afterwards_$node->{number}";
+		$node->sql($_) for "CREATE ROLE $name", "GRANT guest TO $name", "REVOKE guest FROM $name", "CREATE DATABASE $name";
+		$node->sql("CREATE TABLE $name (id int PRIMARY KEY); DROP TABLE $name", database => $_) for $self->databases, $name;
+		$node->sql($_) for "DROP DATABASE $name", "DROP ROLE $name";
+	}
+	return;
+}
+
 # One check that cannot run must not hide the others.
 sub or_error
 {
@@ -161,11 +176,11 @@ sub check
 	# verify wants no prepared transaction, and waits until the databases of all nodes have settled.
 	my @wrong = map { my $database = $_; or_error(sub { $self->check_payments($database) }) } $self->databases_with_orders;
 	push @wrong, $self->check_application(\%ended, '--explained', "$FindBin::Bin/explained.server", '--server', '--history-in', $WITH_CALLS, $self->calls),
-	  or_error(sub { $self->check_tenants(@tenants) });
+	  or_error(sub { $self->check_tenants(@tenants) }), or_error(sub { $self->check_administration });
 	$self->{server} = join ' ', map {"$_=$self->{count}{$_}"} sort keys %{ $self->{count} };
 
 	# Clients that only fail would find nothing.
-	return @wrong, TortureApplication::finding('this has never succeeded', grep { !$self->{count}{$_} } qw(committed rolled_back create_role create_database see agree));
+	return @wrong, TortureApplication::finding('this has never succeeded', grep { !$self->{count}{$_} } qw(committed rolled_back create_role create_database drop_database see agree));
 }
 
 1;

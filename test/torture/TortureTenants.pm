@@ -17,6 +17,8 @@ Each name of a database or role belongs to one client, so its lines are in the o
 	miss     the node does not have it
 	agree    the nodes have the same rows in the table ARGUMENT of the database NAME
 	differ   they do not
+	revoked  in the database NAME, the role ARGUMENT has lost a membership that was revoked
+	kept     it has not
 
 =cut
 
@@ -69,6 +71,7 @@ sub check
 		push @{ $wrong{$_} }, $line for $verb eq 'see' ? wrong_in_sight($object, $argument) : ();
 		push @{ $wrong{'an acknowledged database or role is missing'} }, $line if $verb eq 'miss' && $object->{exists} && !$object->{may_go};
 		push @{ $wrong{'the nodes have different rows in a table'} }, $line if $verb eq 'differ';
+		push @{ $wrong{'a database shows a membership after its REVOKE had returned'} }, $line if $verb eq 'kept';
 		$count{ $verb . ($verb !~ /create|drop/ ? '' : $name =~ /^tenant/ ? '_role' : '_database') }++ if $told eq 'ok';
 	}
 	return (\%wrong, \%count);

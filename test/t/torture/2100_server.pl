@@ -40,6 +40,7 @@ for (
 	[ 'create a - ok, insert a 1 ok, create b a ok, see b - ok', 'row of a tenant is missing' ],
 	[ 'create a - ok, insert a 1 failed, see a 1 ok', 'not inserted' ],
 	[ 'create a - ok, insert a 1 ok, drop a - ok, create a - ok, see a 1 ok', 'not inserted' ],
+	[ 'revoked a r ok, kept a r ok', 'after its REVOKE' ],
 	[ 'differ a t ok', 'different rows' ])
 {
 	my ($events, $finding) = @$_;
