@@ -7,6 +7,9 @@
  * missed it, and has the root's stamp.  No learner applies that before its root has the change (roles/ddl_pause.c).  So the change
  * is DDL of that database for the member's statements, and those on other nodes pay nothing.
  *
+ * A member that the root has removed confirms nothing, and serves a further database until that has removed it, too.  So such a
+ * database gets the entry as well.
+ *
  * A database that is not ready needs no entry: a node lets no client in before it has applied the later step READY.
  *
  * State: the members of the root at the last change of this session.
@@ -171,9 +174,32 @@ record_in(int64 number, const Change *change)
 	}
 }
 
+/* A database that has IDs of its own can cause a false alarm, which its worker notices. */
+static bool
+has_other_member(int64 number, const List *confirmed)
+{
+	int cluster = paxos_place_numbered(number);
+	const PaxosShared *of;
+	bool found = false;
+
+	if (cluster < 0)
+		return false;
+	of = paxos_shared_of(cluster);
+	LWLockAcquire(paxos_lock_of(cluster, PAXOS_LWLOCK_PROPOSER), LW_SHARED);
+	for (int i = 0; i < of->n_peers; i++)
+	{
+		px_node node = of->peers[i].node;
+
+		found |= node != of->node_id && !list_member_int(confirmed, (int) node);
+	}
+	found = found && of->membership == PAXOS_MEMBER;
+	LWLockRelease(paxos_lock_of(cluster, PAXOS_LWLOCK_PROPOSER));
+	return found;
+}
+
 /* The stamp is not that of the chosen watermark, because a later slot can take long to apply. */
 void
-paxos_further_logs_record(const List *unconfirmed)
+paxos_further_logs_record(const List *confirmed, bool by_all)
 {
 	ResourceOwner owner = CurrentResourceOwner;
 	px_slot slot = Max(paxos_applied_here(), pg_atomic_read_u64(&paxos_shared->defined_at));
@@ -184,7 +210,8 @@ paxos_further_logs_record(const List *unconfirmed)
 		return;
 	for (int i = 0; i < n_members; i++)
 	{
-		if (!list_member_int(unconfirmed, (int) members[i].node))
+		if (members[i].node == paxos_shared->node_id ||
+			list_member_int(confirmed, (int) members[i].node))
 			strlcpy(change.confirmed[change.n_confirmed++], members[i].name, PX_MAX_NAME);
 	}
 	(void) paxos_listing_copy(&listing);
@@ -196,9 +223,12 @@ paxos_further_logs_record(const List *unconfirmed)
 		for (int i = 0; i < listing.n; i++)
 		{
 			const PaxosListed *row = &listing.rows[i];
-			ErrorData *error =
-				row->state == PAXOS_LISTED_READY ? record_in(row->number, &change) : NULL;
+			ErrorData *error;
 
+			if (row->state != PAXOS_LISTED_READY ||
+				(by_all && !has_other_member(row->number, confirmed)))
+				continue;
+			error = record_in(row->number, &change);
 			if (error != NULL)
 				ereport(ERROR, (errcode(error->sqlerrcode),
 								errmsg("database \"%s\": %s", NameStr(row->name), error->message)));

@@ -12,8 +12,8 @@
 /* In the transaction of the root that makes the change. */
 extern void paxos_further_logs_prepare(void);
 
-/* After it, for the IDs of those members.  Needs no transaction. */
-extern void paxos_further_logs_record(const List *unconfirmed);
+/* After it, with the IDs of the other members that have applied it, and whether these are all.  Needs no transaction. */
+extern void paxos_further_logs_record(const List *confirmed, bool by_all);
 
 /* Calls the function in the further database of this number.  Returns NULL if that database is dropped meanwhile. */
 extern char *paxos_call_unless_dropped(int64 number, PaxosDatabaseFunction function,

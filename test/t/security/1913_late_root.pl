@@ -125,4 +125,21 @@ $n1->sql(q{SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE application
 is($n1->finish_sql($revoking)->{sqlstate}, '40003', 'a change is not acknowledged unless each database has its entry');
 kill 'CONT', $proposer;
 
+# ---- the root has removed a member, and a further database has not yet ----
+$n3->start;
+PaxosCluster::poll('node 3 serves', sub { served_by('shop', 'clerk') eq 'node3' });
+await_in($n1, 'shop', 'SELECT paxos_barrier() > 0');
+my $reader = $n3->session(@clerk);
+is($reader->query('SELECT amount FROM salary WHERE id = 1'), 'secret', 'a session has its privilege');
+my @stewards = map { $_->worker_pid('steward') } $c->nodes;
+PaxosCluster::stand_still(@stewards);
+my $removing = $n1->start_sql(q{SELECT paxos_remove_member('node3')});
+$n1->poll_sql('SELECT count(*) FROM paxos.members', 2);
+$n1->sql('REVOKE payroll FROM clerk');
+is($n1->sql('SELECT count(*) FROM paxos.members', @shop), 3, 'the further database still has the member');
+like($reader->query(q{SET paxos.statement_timeout = '1s'; SELECT amount FROM salary WHERE id = 1}), qr/57P03/, 'which serves nothing by its outdated roles');
+kill 'CONT', @stewards;
+ok($n1->finish_sql($removing)->{ok}, 'the removal ends');
+$n1->poll_sql('SELECT count(*) FROM paxos.members', 2, @shop);
+
 done_testing;

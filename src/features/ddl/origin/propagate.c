@@ -324,6 +324,22 @@ unconfirmed_members(px_slot slot)
 	return members;
 }
 
+static List *
+confirmed_members(px_slot slot)
+{
+	const PaxosMemberProgress *entries = paxos_shared->ddl_progress.members;
+	List *members = NIL;
+
+	LWLockAcquire(paxos_learner_lock, LW_SHARED);
+	for (int i = 0; i < PX_MAX_MEMBERS; i++)
+	{
+		if (entries[i].applied >= slot)
+			members = lappend_int(members, (int) entries[i].node);
+	}
+	LWLockRelease(paxos_learner_lock);
+	return members;
+}
+
 List *
 paxos_ddl_await_members(px_slot slot, px_usec timeout_us)
 {
@@ -391,9 +407,15 @@ record_missed(px_slot slot, const List *nodes, Reach reach)
 	QueryCancelPending = false;
 	PG_TRY();
 	{
-		(void) paxos_ddl_submit_missed(slot, nodes, 0);
+		if (nodes != NIL)
+			(void) paxos_ddl_submit_missed(slot, nodes, 0);
 		if (reach == ALL_DATABASES)
-			paxos_further_logs_record(nodes);
+		{
+			List *confirmed = confirmed_members(slot);
+
+			paxos_further_logs_record(confirmed, nodes == NIL);
+			list_free(confirmed);
+		}
 	}
 	PG_CATCH();
 	{
@@ -452,7 +474,7 @@ propagate(Reach reach)
 	px_slot slot = paxos_acceptor_look().chosen;
 	List *unconfirmed = paxos_ddl_await_members(slot, election_timeout_us());
 
-	if (unconfirmed != NIL)
+	if (unconfirmed != NIL || reach == ALL_DATABASES)
 		record_missed(slot, unconfirmed, reach);
 	list_free(unconfirmed);
 }
