@@ -99,5 +99,6 @@ for my $block (PaxosManual::sections("$docs/releases.md", '1.2'))
 }
 drop_servers();
 run_on('db1', 'root', 'apt-get purge postgresql-15-paxos-ext');
-is(run_on('db1', 'root', 'find /usr /var/lib/dpkg -name "*paxos*ext*"'), '', 'nothing is left of 1.4 either');
+like(run_on('db1', 'root', 'find /usr /var/lib/dpkg -path "*paxos*ext*" ! -type d'),
+	qr{\A\S+/monitoring/haproxy-check\z}, 'of 1.4, only the script is left that the package does not have');
 done_testing;
