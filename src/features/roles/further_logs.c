@@ -156,13 +156,36 @@ paxos_call_unless_dropped(int64 number, PaxosDatabaseFunction function, const vo
 	return call.answer;
 }
 
+/* False while this node does not know the members.  A database that has IDs of its own can cause a false alarm, which its worker notices. */
+static bool
+has_no_other_member(int64 number, const List *confirmed)
+{
+	int cluster = paxos_place_numbered(number);
+	const PaxosShared *of;
+	bool result;
+
+	if (cluster < 0)
+		return false;
+	of = paxos_shared_of(cluster);
+	LWLockAcquire(paxos_lock_of(cluster, PAXOS_LWLOCK_PROPOSER), LW_SHARED);
+	result = of->membership == PAXOS_MEMBER && of->n_peers > 0;
+	for (int i = 0; i < of->n_peers; i++)
+	{
+		px_node node = of->peers[i].node;
+
+		result &= node == of->node_id || list_member_int(confirmed, (int) node);
+	}
+	LWLockRelease(paxos_lock_of(cluster, PAXOS_LWLOCK_PROPOSER));
+	return result;
+}
+
 /* The database can be starting, or be held off for a copy.  A second entry does no harm. */
 static ErrorData *
-record_in(int64 number, const Change *change)
+record_in(int64 number, const Change *change, const List *confirmed, bool by_all)
 {
 	px_usec deadline = paxos_order_deadline();
 
-	for (;;)
+	while (!by_all || !has_no_other_member(number, confirmed))
 	{
 		ErrorData *error = try_call(number, &(Call){record_here, change, sizeof(Change)});
 
@@ -172,29 +195,7 @@ record_in(int64 number, const Change *change)
 		FreeErrorData(error);
 		PAXOS_SLEEP(RETRY_MS, "PaxosDefinition");
 	}
-}
-
-/* A database that has IDs of its own can cause a false alarm, which its worker notices. */
-static bool
-has_other_member(int64 number, const List *confirmed)
-{
-	int cluster = paxos_place_numbered(number);
-	const PaxosShared *of;
-	bool found = false;
-
-	if (cluster < 0)
-		return false;
-	of = paxos_shared_of(cluster);
-	LWLockAcquire(paxos_lock_of(cluster, PAXOS_LWLOCK_PROPOSER), LW_SHARED);
-	for (int i = 0; i < of->n_peers; i++)
-	{
-		px_node node = of->peers[i].node;
-
-		found |= node != of->node_id && !list_member_int(confirmed, (int) node);
-	}
-	found = found && of->membership == PAXOS_MEMBER;
-	LWLockRelease(paxos_lock_of(cluster, PAXOS_LWLOCK_PROPOSER));
-	return found;
+	return NULL;
 }
 
 /* The stamp is not that of the chosen watermark, because a later slot can take long to apply. */
@@ -225,10 +226,9 @@ paxos_further_logs_record(const List *confirmed, bool by_all)
 			const PaxosListed *row = &listing.rows[i];
 			ErrorData *error;
 
-			if (row->state != PAXOS_LISTED_READY ||
-				(by_all && !has_other_member(row->number, confirmed)))
+			if (row->state != PAXOS_LISTED_READY)
 				continue;
-			error = record_in(row->number, &change);
+			error = record_in(row->number, &change, confirmed, by_all);
 			if (error != NULL)
 				ereport(ERROR, (errcode(error->sqlerrcode),
 								errmsg("database \"%s\": %s", NameStr(row->name), error->message)));

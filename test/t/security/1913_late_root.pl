@@ -5,7 +5,7 @@ use PaxosCluster;
 use PaxosServer;
 use Test::More;
 
-my $c = whole_cluster(room => 2);
+my $c = whole_cluster(room => 3);
 my ($n1, $n2, $n3) = $c->nodes;
 my $root = $c->{database};
 my @shop = (database => 'shop');
@@ -125,9 +125,19 @@ $n1->sql(q{SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE application
 is($n1->finish_sql($revoking)->{sqlstate}, '40003', 'a change is not acknowledged unless each database has its entry');
 kill 'CONT', $proposer;
 
-# ---- the root has removed a member, and a further database has not yet ----
+# ---- the origin lacks a database, and so does not know who serves it ----
 $n3->start;
 PaxosCluster::poll('node 3 serves', sub { served_by('shop', 'clerk') eq 'node3' });
+my $steward = launcher_of($n3);
+PaxosCluster::stand_still($steward);
+$creating = $n1->start_sql('CREATE DATABASE blog');
+await_in($n2, 'blog', 'SELECT paxos_barrier() > 0');
+is($n3->try(q{SET paxos.statement_timeout = '1s'; ALTER ROLE rotated PASSWORD 'newer'})->{sqlstate}, '40003', '... or before the members of each database are known');
+kill 'CONT', $steward;
+$n1->finish_sql($creating);
+await_in($n3, 'blog', 'SELECT paxos_barrier() > 0');
+
+# ---- the root has removed a member, and a further database has not yet ----
 await_in($n1, 'shop', 'SELECT paxos_barrier() > 0');
 my $reader = $n3->session(@clerk);
 is($reader->query('SELECT amount FROM salary WHERE id = 1'), 'secret', 'a session has its privilege');
@@ -140,6 +150,6 @@ is($n1->sql('SELECT count(*) FROM paxos.members', @shop), 3, 'the further databa
 like($reader->query(q{SET paxos.statement_timeout = '1s'; SELECT amount FROM salary WHERE id = 1}), qr/57P03/, 'which serves nothing by its outdated roles');
 kill 'CONT', @stewards;
 ok($n1->finish_sql($removing)->{ok}, 'the removal ends');
-$n1->poll_sql('SELECT count(*) FROM paxos.members', 2, @shop);
+await_in($n1, 'shop', 'SELECT count(*) FROM paxos.members', 2);
 
 done_testing;
