@@ -175,37 +175,45 @@ approach_of(int cluster, uint64 pause_at)
 			   : NEEDS_NO_WAIT;
 }
 
-static void
-await_pauses(const PaxosServerOp *op, px_slot slot)
+/* Patience belongs to a database, not to a change.  Otherwise a backlog of changes would spend it again for each. */
+static bool
+is_worth_waiting_for(int cluster, int64 number, uint64 pause_at)
 {
-	static px_slot at = 0;
-	static px_slot progress = 0;
-	static px_usec progress_at = 0;
+	static struct
+	{
+		int64 number; /* 0 unless it is behind */
+		px_slot applied;
+		px_usec since;
+	} progress[PAXOS_MAX_ALL_CLUSTERS];
+	Approach approach = approach_of(cluster, pause_at);
+	px_slot applied = paxos_shared_of(cluster)->applied;
+
+	if (approach == LOADS || progress[cluster].number != number ||
+		progress[cluster].applied != applied)
+		progress[cluster].since = paxos_now_us();
+	progress[cluster].number = approach == NEEDS_NO_WAIT ? 0 : number;
+	progress[cluster].applied = applied;
+	return approach != NEEDS_NO_WAIT && paxos_now_us() <= progress[cluster].since + PATIENCE_US;
+}
+
+static void
+await_pauses(const PaxosServerOp *op)
+{
 	px_usec since = paxos_now_us();
 
 	for (;;)
 	{
-		px_slot applied = 0;
-		bool loads = false;
 		int behind = -1;
 
 		for (int i = 0; i < op->n_awaited; i++)
 		{
-			int cluster = paxos_place_numbered((int64) op->awaited[2 * i]);
-			Approach approach =
-				cluster >= 0 ? approach_of(cluster, op->awaited[2 * i + 1]) : NEEDS_NO_WAIT;
+			int64 number = (int64) op->awaited[2 * i];
+			int cluster = paxos_place_numbered(number);
 
-			if (approach == NEEDS_NO_WAIT)
-				continue;
-			behind = cluster;
-			loads |= approach == LOADS;
-			applied += paxos_shared_of(cluster)->applied;
+			if (cluster >= 0 && is_worth_waiting_for(cluster, number, op->awaited[2 * i + 1]))
+				behind = cluster;
 		}
-		if (at != slot || applied != progress || loads)
-			progress_at = paxos_now_us();
-		at = slot;
-		progress = applied;
-		if (behind < 0 || paxos_now_us() > progress_at + PATIENCE_US)
+		if (behind < 0)
 			return;
 		if (must_pause(since))
 			ereport(ERROR, (errcode(ERRCODE_LOCK_NOT_AVAILABLE),
@@ -232,7 +240,7 @@ void
 paxos_order_await(const PaxosCommand *command, px_slot slot)
 {
 	if (command->kind == PAXOS_COMMAND_SERVER && command->u.server.step == PAXOS_SERVER_ORDER)
-		await_pauses(&command->u.server, slot);
+		await_pauses(&command->u.server);
 	if (command->after == 0 || !PaxosIsFurther(paxos_cluster))
 		return;
 	await_root(command->after, false);

@@ -78,6 +78,11 @@ for my $role (qw(unneeded needed))
 	($pid, $drop) = lag_and_drop($role);
 	$n1->finish_sql($drop);
 	$n3->poll_sql("SET paxos.read_consistency = local; SELECT count(*) FROM paxos.replicated_role WHERE rolname = '$role'", 0);
+	my $overtaken = $n3->log_size;
+	$n1->sql('CREATE ROLE further');
+	$n1->sql('DROP ROLE further');
+	$n3->sql('SELECT paxos_barrier()');
+	unlike($n3->log_since($overtaken), qr/before a role is changed/, 'the root waits only once for a database that stands still');
 	kill 'CONT', $pid;
 	same_again("a database that has been overtaken catches up ($role)");
 	$n3->poll_sql(has_role($role), 0);
