@@ -44,6 +44,7 @@
 #include "miscadmin.h"
 
 #include "base/error.h"
+#include "base/places.h"
 #include "base/require.h"
 #include "base/shmem.h"
 #include "base/sleep.h"
@@ -93,6 +94,18 @@ paxos_version_with(px_node node)
 static int spoken_by_all = 0;
 static TimestampTz spoken_in = 0;
 
+/* What a member that has not been heard must speak, or 0.  A newcomer can take long to get to a further database. */
+static int
+least_version(void)
+{
+	PaxosDatabasePlace place;
+
+	if (spoken_by_all < PAXOS_VERSION_1_5 && paxos_place_get(paxos_cluster, &place) &&
+		paxos_has_root_ids(place.number))
+		return PAXOS_VERSION_1_5;
+	return spoken_by_all;
+}
+
 /* As paxos_version_in_use(); 'heard' false: it is so low because a member's version is not known. */
 static int
 in_use(bool *heard)
@@ -122,7 +135,7 @@ in_use(bool *heard)
 			continue;
 		speaks = paxos_peer_memory_version(config.members[i].node);
 		if (speaks == 0)
-			speaks = spoken_by_all;
+			speaks = least_version();
 		if (speaks >= version)
 			continue;
 		version = speaks;

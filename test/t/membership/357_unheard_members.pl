@@ -3,6 +3,7 @@
 use strict;
 use warnings;
 use PaxosCluster;
+use PaxosServer;
 use Test::More;
 
 my $c = PaxosCluster->new(nodes => 3);
@@ -77,4 +78,29 @@ is($n1->try("SELECT paxos.pre_vote(cluster_id, $refused, 2, 0) FROM paxos.status
 	'', 'that version is answered, because a node of the previous release names it while it has not heard a member');
 my $r = $n1->try('SELECT put()');
 is(join(' ', $r->{sqlstate}, $r->{err} =~ /NOTICE: .* as (\w+)/g), '00000 app', "the constraint of a key's domain does not run as the role that commits");
+$c->stop_all;
+
+# ---- a further database gets a member, and only its leader has heard of the version ----
+
+$c = whole_cluster(room => 1);
+($n1, $n2, $n3) = $c->nodes;
+my @shop = (database => 'shop');
+$n1->sql(q{SELECT paxos_transfer_leadership('node1'); CREATE DATABASE shop});
+await_in($_, 'shop', 'SELECT paxos_barrier() > 0') for $c->nodes;
+$n4 = $c->add_server;
+$n4->conf("paxos.max_databases = 1");
+$n4->start;
+$n4->create_extension;
+my @held = (launcher_of($n4), worker_of($n3, 'proposer', 'shop'));
+PaxosCluster::stand_still(@held);
+$n2->stop;
+my $adding = $n1->start_sql("SELECT paxos_add_member('" . $n4->member_conninfo . "', 'four', voter => false)");
+await_in($n1, 'shop', 'SELECT count(*) FROM paxos.members', 4);
+$n1->kill9;
+$n1->finish_sql($adding);
+kill 'CONT', $held[1];
+$n2->start;
+await_in($n3, 'shop', 'SELECT paxos_barrier() > 0');
+is($n3->sql("SELECT count(*), min(($version)) FROM paxos.members", @shop), "4|$PaxosCluster::PROTOCOL", 'a further database does not fall back to a version before its founding');
+kill 'CONT', $held[0];
 done_testing;
