@@ -661,6 +661,9 @@ sub asked_while_reinitializing
 sub launch
 {
 	my ($self, $n) = @_;
+
+	# Perl's handlers would swallow a request to shut down that comes before the exec.
+	local @SIG{qw(INT TERM HUP)} = ('DEFAULT') x 3;
 	my $pid = fork() // die "fork: $!\n";
 	if ($pid == 0)
 	{
