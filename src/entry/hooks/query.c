@@ -28,6 +28,7 @@
 #include "guard/own_tables.h"
 #include "hooks/generated_columns.h"
 #include "hooks/query.h"
+#include "reads/definitions.h"
 #include "reads/transparent_read.h"
 #include "row_locks/access_method.h"
 #include "row_locks/locking_clause.h"
@@ -143,21 +144,9 @@ spare_backstops(QueryDesc *query)
 static void
 note_use(const PlannedStmt *stmt)
 {
-	ListCell *lc;
-
-	if (paxos_reads_are_transparent() || paxos_applying || paxos_use_is_noted() ||
-		!paxos_extension_here())
-		return;
-	foreach (lc, stmt->rtable)
-	{
-		RangeTblEntry *rte = lfirst_node(RangeTblEntry, lc);
-
-		if (rte->rtekind == RTE_RELATION && paxos_is_consensus_table(rte->relid))
-		{
-			paxos_use_note();
-			return;
-		}
-	}
+	if (!paxos_reads_are_transparent() && !paxos_applying && !paxos_use_is_noted() &&
+		paxos_extension_here() && paxos_plan_has_consensus_table(stmt))
+		paxos_use_note();
 }
 
 /* A trial is rolled back, but until then it believes what a user's function writes to our tables. */

@@ -170,8 +170,8 @@ writes(const PlannedStmt *stmt)
 	return false;
 }
 
-static bool
-may_lack_grant(const PlannedStmt *stmt)
+bool
+paxos_plan_has_consensus_table(const PlannedStmt *stmt)
 {
 	ListCell *lc;
 
@@ -180,7 +180,7 @@ may_lack_grant(const PlannedStmt *stmt)
 		const RangeTblEntry *rte = lfirst_node(RangeTblEntry, lc);
 
 		if (rte->rtekind == RTE_RELATION && paxos_is_consensus_table(rte->relid))
-			return !PaxosPlanIsPermitted(stmt);
+			return true;
 	}
 	return false;
 }
@@ -213,7 +213,8 @@ paxos_definitions_check(QueryDesc *query, bool reads)
 	if (stands_aside())
 		return;
 	is_write = writes(stmt);
-	if (unlikely(paxos_request_began_unavailable()) && may_lack_grant(stmt))
+	if (unlikely(paxos_request_began_unavailable()) && paxos_plan_has_consensus_table(stmt) &&
+		!PaxosPlanIsPermitted(stmt))
 		waits = true;
 	else if (is_write || reads)
 		waits = paxos_message_has_waited() || paxos_plan_is_in_doubt(&as_of);

@@ -12,6 +12,8 @@
 /* Does it ask which objects or privileges there are? */
 extern bool paxos_reads_definitions(const PlannedStmt *stmt);
 
+extern bool paxos_plan_has_consensus_table(const PlannedStmt *stmt);
+
 /*
  * For a query that has waited for the log.  If its plan is outdated, it is planned again before it runs, or 57P03 is
  * raised.  'query' is NULL if it is running already.
