@@ -84,14 +84,15 @@ paxos_prepared_finish_entry(const PaxosPrepared *entry, bool commits, uint64 aft
 	PaxosCommand command = {.kind = PAXOS_COMMAND_FINISH,
 							.after = after,
 							.u.finish = {entry->as.gid, entry->slot, commits, entry->has_ddl}};
-	PaxosCommandResult result = paxos_prepared_send(&command);
+	PaxosCommandResult result;
 
+	if (commits && entry->has_ddl)
+		paxos_ddl_note_roles(); /* they can be among it */
+	result = paxos_prepared_send(&command);
 	if (result.failed && result.sqlstate == ERRCODE_UNDEFINED_OBJECT)
 		return false;
 	if (result.failed)
 		paxos_result_raise(&result);
-	if (commits && entry->has_ddl)
-		paxos_ddl_note_roles(); /* they can be among it */
 	return true;
 }
 

@@ -182,17 +182,18 @@ is_worth_waiting_for(int cluster, int64 number, uint64 pause_at)
 	static struct
 	{
 		int64 number; /* 0 unless it is behind */
-		px_slot applied;
+		px_slot reached;
 		px_usec since;
 	} progress[PAXOS_MAX_ALL_CLUSTERS];
 	Approach approach = approach_of(cluster, pause_at);
-	px_slot applied = paxos_shared_of(cluster)->applied;
+	const PaxosShared *of = paxos_shared_of(cluster);
+	px_slot reached = Max(of->applied, of->snapshot.slot);
 
 	if (approach == LOADS || progress[cluster].number != number ||
-		progress[cluster].applied != applied)
+		progress[cluster].reached != reached)
 		progress[cluster].since = paxos_now_us();
 	progress[cluster].number = approach == NEEDS_NO_WAIT ? 0 : number;
-	progress[cluster].applied = applied;
+	progress[cluster].reached = reached;
 	return approach != NEEDS_NO_WAIT && paxos_now_us() <= progress[cluster].since + PATIENCE_US;
 }
 

@@ -19,6 +19,7 @@
 #include "utils/resowner.h"
 
 #include "acceptor/configuration.h"
+#include "base/compat.h"
 #include "base/database_worker.h"
 #include "base/error.h"
 #include "base/places.h"
@@ -46,6 +47,49 @@ static PaxosMember members[PX_MAX_MEMBERS];
 static int n_members = 0;
 
 static int64 at_database = 0; /* its number */
+
+static bool
+is_member_of(int cluster)
+{
+	return cluster >= 0 && paxos_shared_of(cluster)->membership == PAXOS_MEMBER;
+}
+
+/* The launcher answers no client, and would wait for itself. */
+void
+paxos_further_logs_require(int64 except)
+{
+	px_usec deadline = paxos_order_deadline();
+
+	if (paxos_shared->launcher_procno == PaxosMyProcNumber() ||
+		paxos_version_in_use() < PAXOS_VERSION_1_5)
+		return;
+	for (;;)
+	{
+		const PaxosListed *missing = NULL;
+		PaxosListing listing;
+
+		(void) paxos_listing_copy(&listing);
+		for (int i = 0; i < listing.n; i++)
+		{
+			const PaxosListed *row = &listing.rows[i];
+
+			if (row->state == PAXOS_LISTED_READY && row->number != except &&
+				!is_member_of(paxos_place_numbered(row->number)))
+				missing = row;
+		}
+		if (missing == NULL)
+			return;
+		if (paxos_now_us() > deadline)
+			ereport(
+				ERROR,
+				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
+				 errmsg(
+					 "cannot change roles or databases while database \"%s\" is unavailable on this node",
+					 NameStr(missing->name)),
+				 errhint("Check paxos.databases, and retry here or on another node.")));
+		PAXOS_SLEEP(RETRY_MS, "PaxosDefinition");
+	}
+}
 
 void
 paxos_further_logs_prepare(void)
@@ -156,7 +200,7 @@ paxos_call_unless_dropped(int64 number, PaxosDatabaseFunction function, const vo
 	return call.answer;
 }
 
-/* False while this node does not know the members.  A database that has IDs of its own can cause a false alarm, which its worker notices. */
+/* False if unknown.  The members of a database that has IDs of its own are compared by its worker. */
 static bool
 has_no_other_member(int64 number, const List *confirmed)
 {
@@ -164,11 +208,11 @@ has_no_other_member(int64 number, const List *confirmed)
 	const PaxosShared *of;
 	bool result;
 
-	if (cluster < 0)
+	if (!is_member_of(cluster) || !paxos_has_root_ids(number))
 		return false;
 	of = paxos_shared_of(cluster);
 	LWLockAcquire(paxos_lock_of(cluster, PAXOS_LWLOCK_PROPOSER), LW_SHARED);
-	result = of->membership == PAXOS_MEMBER && of->n_peers > 0;
+	result = of->n_peers > 0;
 	for (int i = 0; i < of->n_peers; i++)
 	{
 		px_node node = of->peers[i].node;

@@ -9,6 +9,9 @@
 
 #include "base/database_worker.h"
 
+/* Before the change: waits until this node is a member of each database but the one of this number, or raises 57P03. */
+extern void paxos_further_logs_require(int64 except);
+
 /* In the transaction of the root that makes the change. */
 extern void paxos_further_logs_prepare(void);
 

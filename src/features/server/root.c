@@ -23,6 +23,7 @@
 #include "keyed/submit.h"
 #include "net/connection.h"
 #include "roles/database_options.h"
+#include "roles/further_logs.h"
 #include "roles/updated.h"
 #include "server/root.h"
 #include "server/status.h"
@@ -61,6 +62,7 @@ paxos_root_submit(PaxosServerOp op)
 	PaxosCommandResult result;
 
 	paxos_require_tables();
+	paxos_further_logs_require(op.number);
 	(void) paxos_submit_command(&command, &result);
 	if (result.failed)
 		paxos_result_raise(&result);

@@ -132,7 +132,9 @@ my $steward = launcher_of($n3);
 PaxosCluster::stand_still($steward);
 $creating = $n1->start_sql('CREATE DATABASE blog');
 await_in($n2, 'blog', 'SELECT paxos_barrier() > 0');
-is($n3->try(q{SET paxos.statement_timeout = '1s'; ALTER ROLE rotated PASSWORD 'newer'})->{sqlstate}, '40003', '... or before the members of each database are known');
+$n3->fails("SET paxos.statement_timeout = '1s'; $_", '57P03', qr/"blog" is unavailable on this node/, "a node that lacks a database refuses $_")
+  for q{ALTER ROLE rotated PASSWORD 'newer'}, 'ALTER DATABASE wiki RENAME TO pages';
+is(served_by('wiki', 'rotated', 'new'), 'node3', '... and has changed nothing');
 kill 'CONT', $steward;
 $n1->finish_sql($creating);
 await_in($n3, 'blog', 'SELECT paxos_barrier() > 0');

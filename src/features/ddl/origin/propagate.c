@@ -452,6 +452,7 @@ paxos_ddl_note_roles(void)
 	paxos_ddl_note_issued();
 	if (issued != ITS_DATABASE || paxos_cluster != PAXOS_ROOT || !paxos_server_is_whole())
 		return;
+	paxos_further_logs_require(0);
 	paxos_further_logs_prepare();
 	issued = ALL_DATABASES;
 }
