@@ -41,6 +41,15 @@ sub has_begun
 		sub { $session->answered || $n3->sql("SELECT wait_event_type FROM pg_stat_activity WHERE pid = $session->{pid}") eq 'Extension' });
 }
 
+# A worker that acts for a session has the server's setting.
+sub set_timeout
+{
+	my ($node, $value) = @_;
+	$node->conf("paxos.statement_timeout = '$value'");
+	$node->reload;
+	return $node->poll_sql('SHOW paxos.statement_timeout', $value);
+}
+
 # ---- all members confirm ----
 $c->await_equal;
 is(served_by('shop', 'clerk'), 'node3', 'a node that is up to date takes the login');
@@ -132,8 +141,10 @@ my $steward = launcher_of($n3);
 PaxosCluster::stand_still($steward);
 $creating = $n1->start_sql('CREATE DATABASE blog');
 await_in($n2, 'blog', 'SELECT paxos_barrier() > 0');
-$n3->fails("SET paxos.statement_timeout = '1s'; $_", '57P03', qr/"blog" is unavailable on this node/, "a node that lacks a database refuses $_")
+set_timeout($n3, '1s');
+$n3->fails($_, '57P03', qr/"blog" is unavailable on this node/, "a node that lacks a database refuses $_")
   for q{ALTER ROLE rotated PASSWORD 'newer'}, 'ALTER DATABASE wiki RENAME TO pages';
+set_timeout($n3, '2min');
 is(served_by('wiki', 'rotated', 'new'), 'node3', '... and has changed nothing');
 kill 'CONT', $steward;
 $n1->finish_sql($creating);
