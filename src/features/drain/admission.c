@@ -97,13 +97,19 @@ source_of_setting(void)
 	return setting->source;
 }
 
+static inline bool
+is_closed_with_root(void)
+{
+	return is_further && paxos_is_closed();
+}
+
 /* A session keeps the value that its database had at the login, so that counts only if nothing better is known. */
 static bool
 is_closed(void)
 {
 	uint64 now = mark != NULL ? pg_atomic_read_u64(mark) : PAXOS_MARK_UNKNOWN;
 
-	if (now == PAXOS_MARK_CLOSED)
+	if (now == PAXOS_MARK_CLOSED || is_closed_with_root())
 		return true;
 	return paxos_closed_setting && MyProcPort != NULL &&
 		   (source_of_setting() <= PGC_S_ARGV ||
@@ -220,7 +226,7 @@ check_open(const Port *port, int status)
 	bool damaged = is_damaged() && paxos_login_was_replicated();
 	Oid role;
 
-	if (!paxos_closed_setting && !damaged &&
+	if (!paxos_closed_setting && !damaged && !is_closed_with_root() &&
 		(mark == NULL || pg_atomic_read_u64(mark) > PAXOS_MARK_CLOSED))
 		return;
 
@@ -377,7 +383,8 @@ check(Access needed)
 		return;
 	if (now != PAXOS_MARK_CLOSED && (TimestampTz) now <= GetCurrentTransactionStartTimestamp())
 		known_open = now;
-	if ((now != known_open || (is_damaged() && paxos_database_replicated())) &&
+	if ((now != known_open || is_closed_with_root() ||
+		 (is_damaged() && paxos_database_replicated())) &&
 		!paxos_statement_has_sent() && access_of(GetAuthenticatedUserId()) < needed)
 		refuse(false);
 }
@@ -385,7 +392,8 @@ check(Access needed)
 static inline bool
 needs_check(void)
 {
-	return mark != NULL && (pg_atomic_read_u64(mark) != known_open || paxos_damage() != 0);
+	return mark != NULL &&
+		   (pg_atomic_read_u64(mark) != known_open || paxos_damage() != 0 || is_closed_with_root());
 }
 
 /* Nodes and paxosctl know what they are doing.  So does a session that has turned the setting off itself. */

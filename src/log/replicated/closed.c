@@ -14,6 +14,9 @@
  *				by paxos_detach_database()					admin/leave.c
  *				by ALTER DATABASE ... RESET paxos.closed
  *
+ * A further database that is in a cluster is also closed while its root is.  It would check privileges by outdated roles, and
+ * change roles and databases on this server alone.
+ *
  * The mark is the database's setting paxos.closed.  So it commits with the step that needs it, and survives a crash, DROP
  * EXTENSION and pg_upgrade.  Unlike other settings of the database, it is not replicated (roles/catalog_write.c).
  * Not its business: what happens to clients (drain/admission.c).
@@ -97,10 +100,20 @@ paxos_closed_mark_of(int cluster)
 	return &marks[cluster];
 }
 
+static bool
+follows_root(void)
+{
+	PaxosMembership membership = *(volatile PaxosMembership *) &paxos_shared->membership;
+
+	return PaxosIsFurther(paxos_cluster) && membership != PAXOS_NO_EXTENSION &&
+		   membership != PAXOS_NO_CLUSTER;
+}
+
 bool
 paxos_is_closed(void)
 {
-	return pg_atomic_read_u64(&marks[paxos_cluster]) == PAXOS_MARK_CLOSED;
+	return pg_atomic_read_u64(&marks[paxos_cluster]) == PAXOS_MARK_CLOSED ||
+		   (pg_atomic_read_u64(&marks[PAXOS_ROOT]) == PAXOS_MARK_CLOSED && follows_root());
 }
 
 /*

@@ -154,13 +154,25 @@ await_in($n3, 'blog', 'SELECT paxos_barrier() > 0');
 await_in($n1, 'shop', 'SELECT paxos_barrier() > 0');
 my $reader = $n3->session(@clerk);
 is($reader->query('SELECT amount FROM salary WHERE id = 1'), 'secret', 'a session has its privilege');
-my @stewards = map { $_->worker_pid('steward') } $c->nodes;
-PaxosCluster::stand_still(@stewards);
+$n1->sql('CREATE ROLE manager LOGIN CREATEROLE CREATEDB; ALTER DATABASE blog OWNER TO manager');
+my %changes = map { $_ => $n3->session(@shop, user => 'manager') } 'CREATE ROLE lost', 'ALTER DATABASE blog RENAME TO lost', 'DROP DATABASE blog';
+$_->query('SELECT') for values %changes;
+my @stewards = map { launcher_of($_) } $n1, $n2;
+$learner = worker_of($n3, 'learner');
+PaxosCluster::stand_still(@stewards, $learner);
 my $removing = $n1->start_sql(q{SELECT paxos_remove_member('node3')});
 $n1->poll_sql('SELECT count(*) FROM paxos.members', 2);
 $n1->sql('REVOKE payroll FROM clerk');
 is($n1->sql('SELECT count(*) FROM paxos.members', @shop), 3, 'the further database still has the member');
 like($reader->query(q{SET paxos.statement_timeout = '1s'; SELECT amount FROM salary WHERE id = 1}), qr/57P03/, 'which serves nothing by its outdated roles');
+
+# ---- the root has left, so a change of roles or databases would be a local one ----
+kill 'CONT', $learner;
+$n3->poll_sql('SELECT state FROM paxos.status', 'removed');
+$n3->fails(q{CALL paxos_rejoin('host=/nonexistent')}, '55000', qr/has left its cluster/, 'a rejoin stops halfway');
+like($changes{$_}->query($_), qr/"shop" is closed/, "the further database refuses $_") for sort keys %changes;
+$n3->fails('CREATE ROLE lost', '57P03', qr/"shop" is closed/, '... also for a superuser', @shop);
+is($n3->sql('SHOW transaction_read_only', @shop), 'on', '... who is told that it is read-only');
 kill 'CONT', @stewards;
 ok($n1->finish_sql($removing)->{ok}, 'the removal ends');
 await_in($n1, 'shop', 'SELECT count(*) FROM paxos.members', 2);
