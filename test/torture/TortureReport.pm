@@ -45,7 +45,10 @@ sub check_leaks
 		$n->{running} = 0;
 	}
 	return @wrong if $self->{ground}->isa('TortureGround::Loopback');
-	my @shm = map { sprintf '%s (of %.0f s after the start)', s{.*/}{}r, (stat)[10] - $self->{wall} } glob '/dev/shm/*';
+
+	# PostgreSQL itself loses a segment if a process is killed between creating and registering it.
+	my $faults_ended = $self->{wall} + $self->{healed} - $self->{began};
+	my @shm = grep { (stat)[10] > $faults_ended } glob '/dev/shm/*';
 	push @wrong, "left in /dev/shm: @shm" if @shm;
 	open my $f, '<', '/proc/sysvipc/shm';
 	my @segments = <$f>;
