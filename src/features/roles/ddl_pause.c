@@ -311,6 +311,20 @@ paxos_order_await_snapshot(const char *description)
 
 /* ---- roles that are dropped late ---- */
 
+/* A server that joins again knows itself to be whole only after the snapshot, and still has its former databases. */
+static bool
+may_drop_databases(void)
+{
+	PaxosDatabasePlace place;
+
+	for (int cluster = paxos_n_clusters; cluster < PaxosAllClusters(); cluster++)
+	{
+		if (paxos_place_get(cluster, &place))
+			return true;
+	}
+	return paxos_server_is_whole();
+}
+
 void
 paxos_role_drop_later(Oid role)
 {
@@ -319,7 +333,7 @@ paxos_role_drop_later(Oid role)
 	HeapTuple row;
 	bool known = false;
 
-	if (!paxos_server_is_whole() || paxos_cluster != PAXOS_ROOT)
+	if (paxos_cluster != PAXOS_ROOT || !may_drop_databases())
 		return;
 	rel = table_open(paxos_internal_relid(PAXOS_DROPPED_ROLES), RowExclusiveLock);
 	scan = paxos_own_scan(rel, InvalidOid, 0, NULL);
