@@ -80,6 +80,14 @@ $n1->sql(q{SELECT paxos_alter_member('node3', name => 'third'); SELECT paxos_pro
 await_in($n1, 'c', q{SELECT count(*) FROM paxos.members WHERE name = 'third' AND voter}, 1);
 pass('a new name, and a promotion');
 
+# ---- it leaves, and returns with a database and its owner that the others have dropped ----
+$n1->sql($_) for 'CREATE ROLE former', 'ALTER DATABASE c OWNER TO former', q{SELECT paxos_remove_member('third')};
+$n3->sql('SELECT paxos_leave_cluster(true)');
+$n1->sql($_) for 'DROP DATABASE c', 'DROP ROLE former', "SELECT paxos_add_member('" . $n3->member_conninfo . "', 'third')";
+await_databases('a b', $n3);
+ok($n3->poll_sql(q{SELECT count(*) FROM pg_roles WHERE rolname = 'former'}, 0), 'the role goes after its database');
+$n1->sql('CREATE DATABASE c');
+
 # ---- it leaves, and becomes a witness ----
 $n1->sql(q{SELECT paxos_remove_member('third')});
 $n3->sql('SELECT paxos_leave_cluster(true)');

@@ -177,9 +177,4 @@ kill 'CONT', @stewards;
 ok($n1->finish_sql($removing)->{ok}, 'the removal ends');
 await_in($n1, 'shop', 'SELECT count(*) FROM paxos.members', 2);
 
-# ---- it returns with a database and its owner, which the others have dropped ----
-$n1->sql($_) for 'DROP DATABASE blog', 'DROP ROLE manager', "SELECT paxos_add_member('" . $n3->member_conninfo . "')";
-await_databases('shop wiki', $n3);
-ok($n3->poll_sql(q{SELECT count(*) FROM pg_roles WHERE rolname = 'manager'}, 0), 'the role goes after its database');
-
 done_testing;
