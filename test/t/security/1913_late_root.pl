@@ -5,7 +5,7 @@ use PaxosCluster;
 use PaxosServer;
 use Test::More;
 
-my $c = whole_cluster(room => 3);
+my $c = whole_cluster(room => 4);
 my ($n1, $n2, $n3) = $c->nodes;
 my $root = $c->{database};
 my @shop = (database => 'shop');
@@ -146,8 +146,12 @@ $n3->fails($_, '57P03', qr/"blog" is unavailable on this node/, "a node that lac
   for q{ALTER ROLE rotated PASSWORD 'newer'}, 'ALTER DATABASE wiki RENAME TO pages';
 set_timeout($n3, '2min');
 is(served_by('wiki', 'rotated', 'new'), 'node3', '... and has changed nothing');
+my $copying = $n3->session;
+$copying->ask('CREATE DATABASE copy TEMPLATE blog');
+has_begun($copying);
 kill 'CONT', $steward;
 $n1->finish_sql($creating);
+unlike($copying->answer, qr/does not exist/, 'a copy waits for its template');
 await_in($n3, 'blog', 'SELECT paxos_barrier() > 0');
 
 # ---- the root has removed a member, and a further database has not yet ----
