@@ -175,26 +175,34 @@ approach_of(int cluster, uint64 pause_at)
 			   : NEEDS_NO_WAIT;
 }
 
-/* Patience belongs to a database, not to a change.  Otherwise a backlog of changes would spend it again for each. */
+/*
+ * Patience belongs to a database, not to a change.  Otherwise a backlog of changes would spend it again for each.  Nor does
+ * another attempt at a snapshot renew it, because that can be waiting for the root.
+ */
 static bool
 is_worth_waiting_for(int cluster, int64 number, uint64 pause_at)
 {
 	static struct
 	{
 		int64 number; /* 0 unless it is behind */
-		px_slot reached;
+		px_slot applied;
 		px_usec since;
 	} progress[PAXOS_MAX_ALL_CLUSTERS];
 	Approach approach = approach_of(cluster, pause_at);
-	const PaxosShared *of = paxos_shared_of(cluster);
-	px_slot reached = Max(of->applied, of->snapshot.slot);
+	px_slot applied = paxos_shared_of(cluster)->applied;
 
+	if (approach == NEEDS_NO_WAIT)
+	{
+		if (paxos_stamp_is_applied(cluster, pause_at))
+			progress[cluster].number = 0;
+		return false;
+	}
 	if (approach == LOADS || progress[cluster].number != number ||
-		progress[cluster].reached != reached)
+		progress[cluster].applied != applied)
 		progress[cluster].since = paxos_now_us();
-	progress[cluster].number = approach == NEEDS_NO_WAIT ? 0 : number;
-	progress[cluster].reached = reached;
-	return approach != NEEDS_NO_WAIT && paxos_now_us() <= progress[cluster].since + PATIENCE_US;
+	progress[cluster].number = number;
+	progress[cluster].applied = applied;
+	return paxos_now_us() <= progress[cluster].since + PATIENCE_US;
 }
 
 static void
