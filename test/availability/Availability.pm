@@ -72,7 +72,7 @@ sub new
 	my $user = $ENV{PAXOS_USER} // getpwuid $>;
 	my $ground = ($on_loopback ? 'TortureGround::Loopback' : 'TortureGround::Namespaces')->new(
 		dir => $ENV{PAXOS_WORK}, user => $user, group => (getpwnam $user)[3], disk_mb => 1024,
-		delay => "$bin/delay", slow_disk => "$bin/slow_disk.so");
+		delay => "$bin/delay", slow_disk => "$bin/slow_disk.so", wall_clock => "$bin/wall_clock.so");
 
 	# Each server finds this file in its data directory.  Queries about a node must not wait for the cluster.
 	$ENV{PGPASSFILE} = 'pgpass';
