@@ -197,9 +197,13 @@ endif
 $(OBJS): $(wildcard $(addsuffix *.h,$(SOURCE_DIRS))) src/built_for
 
 # Objects are made for one server and its options: with another PG_CONFIG or COPT they are
-# made anew.
+# made anew.  Objects that were copied into a new tree come without that record, and are kept.
+built_for = { $(PG_CONFIG) --version --configure --includedir-server; echo '$(COPT)'; }
+ifeq ($(wildcard $(firstword $(OBJS)) src/built_for),$(firstword $(OBJS)))
+$(shell $(built_for) >src/built_for && touch -r $(srcdir)/Makefile src/built_for)
+endif
 src/built_for: FORCE
-	@{ $(PG_CONFIG) --version --configure --includedir-server; echo '$(COPT)'; } >$@.new
+	@$(built_for) >$@.new
 	@if cmp -s $@.new $@; then rm $@.new; else mv $@.new $@; fi
 
 # A script is its parts, in the order of their names: src/sql has those of 1.0,
