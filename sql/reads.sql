@@ -85,13 +85,13 @@ SELECT count(*) FROM read_local;
 SET LOCAL paxos.read_consistency = linearizable;
 SELECT count(*) > 0 AS shows_enough FROM read_t;
 COMMIT;
--- a token
+-- a token, while the cluster can fill a slot of its own at any time
 SET paxos.read_consistency = session;
+SELECT applied AS before FROM paxos.status \gset
 SELECT paxos_session_token() AS token \gset
 SET paxos.session_token = :'token';
 SELECT count(*) FROM read_t;
-SELECT paxos_session_token() = :'token' AS same;
-SELECT split_part(:'token', ':', 2)::bigint >= applied AS applied FROM paxos.status;
+SELECT split_part(:'token', ':', 2)::bigint BETWEEN :before AND split_part(paxos_session_token(), ':', 2)::bigint AS in_order;
 SET paxos.session_token = '00000001:1';
 SELECT count(*) FROM read_t;
 RESET paxos.session_token;
