@@ -6,6 +6,7 @@
  */
 #include "postgres.h"
 
+#include <limits.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -72,7 +73,7 @@ paxos_replace_text_file(const char *path, const char *text)
 
 	if (stat(target, &old) != 0)
 		old = (struct stat){.st_mode = S_IRUSR | S_IWUSR, .st_gid = (gid_t) -1};
-	if (file == NULL || fchmod(fileno(file), old.st_mode & ACCESSPERMS) != 0 ||
+	if (file == NULL || fchmod(fileno(file), old.st_mode & (S_IRWXU | S_IRWXG | S_IRWXO)) != 0 ||
 		fchown(fileno(file), (uid_t) -1, old.st_gid) != 0 || fputs(text, file) < 0 ||
 		FreeFile(file) != 0)
 		fail_on("write file", temporary);
