@@ -38,8 +38,8 @@ is($n2->sql(q{BEGIN; INSERT INTO paxos.subscription VALUES ('negative', -9223372
 is($n2->sql('CREATE ROLE other; SET ROLE other; SELECT count(*) FROM paxos.subscriptions'), 0, 'who may not read the table does not');
 is($n1->sql("SELECT count(*) FROM paxos.alarms"), 0, 'and is no trouble');
 
-# Rows of some kB that do not become smaller.
-my $large = q{(SELECT string_agg(md5(random()::text), '') FROM generate_series(1, 2000))};
+# Rows of 64 kB that do not become smaller, as hexadecimal digits would with lz4.
+my $large = q{(SELECT string_agg(encode(sha256(random()::text::bytea), 'base64'), '') FROM generate_series(1, 1455))};
 $n1->sql("INSERT INTO item VALUES ($_, $large)") for 10 .. 22;
 for my $node ($n1, $n2)
 {
