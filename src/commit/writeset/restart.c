@@ -292,6 +292,19 @@ raise_definition_changed(void)
 					errhint("The statement might succeed if retried.")));
 }
 
+static _Noreturn void
+raise_timeout(void)
+{
+	if (paxos_began_behind)
+		raise_definition_changed();
+	ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+					errmsg("statement could not be planned again within %d ms",
+						   paxos_statement_timeout_ms),
+					errdetail("DDL on another node has outdated its plan."),
+					errhint("Retry the statement, or raise paxos.statement_timeout.")));
+	pg_unreachable();
+}
+
 /* A simple query can have several statements.  The plan within EXPLAIN has location 0, like the first of them, but no length. */
 static List *
 statements_of(const QueryDesc *query)
@@ -454,7 +467,7 @@ start_over(QueryDesc *query, px_usec deadline)
 	while (plan == NULL)
 	{
 		if (deadline != 0 && paxos_now_us() > deadline)
-			raise_definition_changed();
+			raise_timeout();
 		plan = try_to_plan(query, columns->natts);
 	}
 

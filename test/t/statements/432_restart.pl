@@ -95,6 +95,12 @@ for my $path ([ 'fast path', 'id = 1' ], [ 'write set', 'id + 0 = 1' ])
 	is($c->same_everywhere('SELECT n FROM counter', "$name: all nodes agree"), 15, "$name: every update took effect once");
 }
 
+my $sleeper = q{SELECT wait_event FROM pg_stat_activity WHERE application_name = 'sleeper'};
+my $sleeping = $n->start_sql('SET paxos.statement_timeout = 2000; UPDATE counter SET n = 0 RETURNING pg_sleep(600)', name => 'sleeper', options => $LOCAL);
+$n->poll_sql($sleeper, 'PgSleep');
+PaxosCluster::poll('the statement ends', sub { $author->query('ALTER TABLE counter ALTER n SET DEFAULT 0'); $n->sql("SELECT EXISTS ($sleeper)") eq 'f' });
+like($n->finish_sql($sleeping)->{err}, qr/40001: statement could not be planned again within 2000 ms/, 'a statement starts over until paxos.statement_timeout has passed');
+
 $other->sql('SET paxos.sequences = interleaved; CREATE TABLE item (id serial PRIMARY KEY) USING paxos');
 is(overtaken('ALTER TABLE item ADD state int NOT NULL DEFAULT 5', 'INSERT INTO item DEFAULT VALUES; SELECT state FROM item'),
 	5, 'a new row gets the default of the new column');
