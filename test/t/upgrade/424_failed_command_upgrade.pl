@@ -38,6 +38,9 @@ await_free(@all);
 is($c->same_everywhere('SELECT doc IS NULL FROM t', 'the tables are equal'), 't', 'the command has failed');
 is($n3->sql("SELECT outcome FROM paxos_outcome('$id')"), 'applied', 'the one after it has not');
 is($n2->sql("INSERT INTO t VALUES (2) RETURNING id"), 2, 'writes go on');
-like($_->sql("SELECT detail FROM $PaxosCluster::OWN_ALARMS"), qr/\Acommand 0 of slot $slot failed with SQLSTATE 54001/, 'the alarm') for @all;
+
+# On PostgreSQL 18, the primary key has a not-null constraint that each node has named.
+my $alarms = "SELECT detail FROM $PaxosCluster::OWN_ALARMS WHERE alarm <> 'constraints unchecked'";
+like($_->sql($alarms), qr/\Acommand 0 of slot $slot failed with SQLSTATE 54001/, 'the alarm') for @all;
 
 done_testing();
