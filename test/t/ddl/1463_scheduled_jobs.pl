@@ -13,7 +13,6 @@ my $c = PaxosCluster->new(nodes => 3, conf => <<'CONF');
 shared_preload_libraries = 'paxos_ext, pg_cron, pg_partman_bgw'
 max_worker_processes = 16
 cron.use_background_workers = on
-pg_partman_bgw.dbname = 'postgres'
 pg_partman_bgw.interval = 1
 CONF
 $c->await_followers;
@@ -39,6 +38,13 @@ SQL
 # It joins with the jobs, and does not run them either.
 $other = $c->add_newcomer('four', cut => -1);
 $leader = $c->await_leader;
+
+# Not earlier: where the extension is missing, the worker can end so soon that its master gives up for ten minutes.
+for my $n ($c->nodes)
+{
+	$n->conf(q{pg_partman_bgw.dbname = 'postgres'});
+	$n->reload;
+}
 
 my $id = $other->sql(q{SET ROLE app; SELECT cron.schedule('mine', '0 0 1 1 *', 'SELECT')});
 $other->fails('SET ROLE app; SELECT cron.unschedule(1)', '42501', qr/permission denied for table job/, "a role cannot unschedule another's job");
