@@ -96,6 +96,8 @@ rename_late_error(void)
 	old = MemoryContextSwitchTo(TopTransactionContext);
 	edata = CopyErrorData();
 	MemoryContextSwitchTo(old);
+	if (edata->elevel < ERROR) /* a warning can have the SQLSTATE of an error */
+		return;
 	errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN);
 	errmsg("outcome of the transaction is unknown: %s", edata->message);
 	errdetail(PAXOS_DECIDED_DETAIL);

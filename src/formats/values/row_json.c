@@ -242,6 +242,7 @@ paxos_row_jsonb(const char *json)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	MemoryContext parsing = AllocSetContextCreate(caller, "paxos jsonb", ALLOCSET_DEFAULT_SIZES);
+	uint32 holdoff = InterruptHoldoffCount;
 	Jsonb *volatile row = NULL;
 
 	MemoryContextSwitchTo(parsing);
@@ -265,6 +266,9 @@ paxos_row_jsonb(const char *json)
 		if (!is_unrepresentable(error->sqlerrcode))
 			ThrowErrorData(error);
 		FreeErrorData(error);
+
+		/* The error has reset it, but a call that has its turn holds interrupts until it commits. */
+		InterruptHoldoffCount = holdoff;
 	}
 	PG_END_TRY();
 	MemoryContextDelete(parsing);

@@ -49,4 +49,17 @@ $n->sql(q{CREATE TABLE unseen (id int PRIMARY KEY, j json DEFAULT '{"a": "\u0000
 my $r = $n->try(q{SELECT applied, current IS NULL FROM paxos_insert_if_not_exists('unseen', '{"id": 1}')});
 is($r->{ok} ? $r->{out} : $r->{err}, 't|t', 'what was applied is not said to have failed');
 
+# With a trigger the call is a transaction, which has its turn when the row is shown.
+$n->sql(<<'SQL');
+CREATE FUNCTION unchanged() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
+CREATE TRIGGER unchanged BEFORE INSERT ON unseen FOR EACH ROW EXECUTE FUNCTION unchanged();
+SQL
+$r = $n->try(<<'SQL');
+SELECT applied, current IS NULL FROM paxos_insert_if_not_exists('unseen', '{"id": 2}');
+SET statement_timeout = 100;
+SELECT pg_sleep(10);
+SQL
+like($r->{err}, qr/WARNING:  22P05: the row cannot be shown as jsonb/, 'nor is its outcome said to be unknown');
+like($r->{err}, qr/ERROR:  57014/, 'and the session can still be interrupted');
+
 done_testing;
