@@ -249,7 +249,9 @@ paxos_deliver_batch(bool drop, void (*after_commit)(void))
 	{
 		SetCurrentStatementStartTimestamp();
 		StartTransactionCommand();
+		PushActiveSnapshot(GetTransactionSnapshot()); /* for toasted payloads */
 		i = notify(i, drop);
+		PopActiveSnapshot();
 		CommitTransactionCommand();
 		after_commit();
 	}
