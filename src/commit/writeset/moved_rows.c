@@ -22,11 +22,13 @@
 #include "base/require.h"
 #include "writeset/moved_rows.h"
 
+/* The owner rows of a subscription are not read from the heap, and have no link. */
 static bool
 left_partition(TupleTableSlot *row)
 {
-	return HeapTupleHeaderIndicatesMovedPartitions(
-		ExecFetchSlotHeapTuple(row, false, NULL)->t_data);
+	HeapTupleHeader header = ExecFetchSlotHeapTuple(row, false, NULL)->t_data;
+
+	return ItemPointerIsValid(&header->t_ctid) && HeapTupleHeaderIndicatesMovedPartitions(header);
 }
 
 void
