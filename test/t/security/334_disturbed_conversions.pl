@@ -56,12 +56,19 @@ run_case 'conversion settings', sub {
 	CREATE INDEX ON by_index ((id + one()));
 	CREATE TABLE by_predicate (id int PRIMARY KEY);
 	CREATE INDEX ON by_predicate (id) WHERE id > one();
-	CREATE TABLE by_constant (id int PRIMARY KEY, v text DEFAULT '{1}'::checked[]::text);
 	CREATE TABLE plain (id int PRIMARY KEY, v text DEFAULT lower('A'));
 	CREATE INDEX ON plain ((id + abs(-1)));
 	END
+	my @tables = qw(by_index by_predicate);
 
-	for my $table (qw(by_index by_predicate by_constant))
+	# PostgreSQL 18 fails an assertion if a function catches an error while the constraints of a domain are loaded.
+	if ($n->sql('SHOW debug_assertions') eq 'off')
+	{
+		$n->sql(q{CREATE TABLE by_constant (id int PRIMARY KEY, v text DEFAULT '{1}'::checked[]::text)}, %app);
+		push @tables, 'by_constant';
+	}
+
+	for my $table (@tables)
 	{
 		my $result = $n->try("ALTER TABLE $table SET ACCESS METHOD paxos", %app);
 		unlike($result->{err}, qr/bypassed/, "$table: the owner's function does not bypass a trigger");
