@@ -764,7 +764,7 @@ paxos_object_change(PaxosUtility *u, const ObjectAddress *object)
 		}
 	}
 	PAXOS_END_TRIAL();
-	if (IsA(stmt, AlterSeqStmt))
+	if (IsA(stmt, AlterSeqStmt) && !paxos_ddl_in_transaction)
 		paxos_sequence_unlock(object);
 	op.sql = sql.data;
 
