@@ -7,7 +7,7 @@
  * last one, and appends another when that is full, so nothing is ever rehashed.  A search reads a few entries of each.
  *
  * An entry is the key's hash, with the lowest bits replaced by the caller's; 0 is free.  So a search finds a key that
- * was not added with a probability of about n / 2^59.  The hash has a secret, because users can choose their keys.
+ * was not added with a probability of about n / 2^58.  The hash has a secret, because users can choose their keys.
  *
  * State: the files.  The server removes those that a crash leaves.
  */

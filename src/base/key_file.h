@@ -6,7 +6,7 @@
 #define PAXOS_BASE_KEY_FILE_H
 
 /* A key is stored with some of these bits, at least one. */
-#define PAXOS_KEY_FILE_BITS 0x1f
+#define PAXOS_KEY_FILE_BITS 0x3f
 
 /* The answer for a file that cannot be read. */
 #define PAXOS_KEY_FILE_UNKNOWN 0xff

@@ -442,6 +442,8 @@ lock_table(const PaxosRowLocks *wanted, px_lock_scope scope, uint8 modes, bool m
 	return require_room(request(wanted, &lock, 1, may_wait));
 }
 
+StaticAssertDecl((PX_LOCK_ALL_MODES & ~PAXOS_KEY_FILE_BITS) == 0, "a list can hold every mode");
+
 /* The transaction has an implicit lock, so a row that it lists while it holds it stays locked. */
 static px_lock_state
 lock_and_list(const PaxosRowLocks *wanted, px_lock *rows, int n, bool may_wait)

@@ -41,6 +41,14 @@ is($loader->query('COMMIT'), '', 'the transaction commits');
 is($c->same_everywhere('SELECT count(*) FROM event', 'the rows'), 20_002, 'with all its rows');
 is(lists_of($near), 0, 'and its list is gone');
 
+$near->sql('CREATE TABLE ticket (id serial PRIMARY KEY) USING paxos');
+$c->await_equal;
+my $drawn = $loader->query('BEGIN; INSERT INTO ticket SELECT FROM generate_series(1, 20000); SELECT max(id) FROM ticket');
+is(lists_of($near), 1, 'a transaction that draws its keys escalates, too');
+is(outcome($far, "INSERT INTO ticket VALUES ($drawn)", '100ms'), '55P03', 'another node waits for a drawn key');
+is(outcome($far, 'INSERT INTO ticket VALUES (-1), (DEFAULT)'), '00000', 'but inserts other keys');
+is($loader->query('COMMIT'), '', 'and the transaction commits');
+
 sub await_blocked
 {
 	my ($session) = @_;
