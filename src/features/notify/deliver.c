@@ -249,7 +249,7 @@ paxos_deliver_batch(bool drop, void (*after_commit)(void))
 	{
 		SetCurrentStatementStartTimestamp();
 		StartTransactionCommand();
-		PushActiveSnapshot(GetTransactionSnapshot()); /* for toasted payloads */
+		PushActiveSnapshot(GetTransactionSnapshot());
 		i = notify(i, drop);
 		PopActiveSnapshot();
 		CommitTransactionCommand();

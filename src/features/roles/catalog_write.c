@@ -36,6 +36,7 @@
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
+#include "utils/snapmgr.h"
 
 #include "base/compat.h"
 #include "base/own_objects.h"
@@ -387,13 +388,17 @@ acl_of(const List *items)
 	return construct_array(values, list_length(items), ACLITEMOID, length, by_value, alignment);
 }
 
+/* The privileges can be toasted, and a worker has no snapshot. */
 void
 paxos_database_set_column(Oid database, AttrNumber column, Datum value)
 {
-	HeapTuple row = row_to_change(paxos_key_of_object(DatabaseRelationId, database));
+	HeapTuple row;
 
+	PushActiveSnapshot(GetTransactionSnapshot());
+	row = row_to_change(paxos_key_of_object(DatabaseRelationId, database));
 	if (row != NULL)
 		(void) update_row(DatabaseRelationId, row, column, value, false);
+	PopActiveSnapshot();
 }
 
 void

@@ -603,7 +603,11 @@ paxos_rebuild_text(PG_FUNCTION_ARGS)
 		run(psprintf("ALTER DATABASE %s REFRESH COLLATION VERSION",
 					 quote_identifier(get_database_name(MyDatabaseId))));
 	if (zones)
+	{
+		PushActiveSnapshot(GetTransactionSnapshot());
 		paxos_zones_remember();
+		PopActiveSnapshot();
+	}
 	SPI_commit();
 	SPI_finish();
 	if (zones)
