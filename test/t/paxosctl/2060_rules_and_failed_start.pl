@@ -39,15 +39,15 @@ sub healthy { return PaxosCluster::poll('a healthy cluster', sub { my $r = paxos
 healthy();
 my $before = files();
 my %own = map { $_ => slurp(hba($_)) } @three;
-my ($web, $other) = ("\nhost app web 127.0.0.1/32 trust\n", "\nhost app other 10.0.0.0/8 ldap ldapserver=a ldapbasedn=b ldapbinddn=c ldapbindpasswd=sesame\n");
+my ($web, $other) = ("\nhost app web 127.0.0.1/32 trust\n", "\nhost app other 10.0.0.0/8 radius radiusservers=127.0.0.1 radiussecrets=sesame\n");
 sub add_lines { my @lines = @_; spew(hba($three[$_]), $own{ $three[$_] } . $lines[$_]), reload($three[$_]) for 0 .. 2; return }
 
 add_lines('', $web, $web);
 is(problems($_), 'node1: has other rules in pg_hba.conf than node2: it lacks "host app web 127.0.0.1 255.255.255.255 trust"', 'doctor finds a missing line') for $n1, $n2;
 add_lines("$web$other", "$web$other", "$other$web");
-like(problems($n1), qr/\Anode3: .* "host app other .* ldap" comes earlier\z/, '... another order');
+like(problems($n1), qr/\Anode3: .* "host app other .* radius" comes earlier\z/, '... another order');
 add_lines($other, $other =~ s/sesame/barley/r, $other);
-like(problems($n1), qr/\Anode2: .* ldap" has other options\z/, '... and other options, which it does not show');
+like(problems($n1), qr/\Anode2: .* radius" has other options\z/, '... and other options, which it does not show');
 add_lines($web, "\n# mine\r\nhost\tapp  web 127.0.0.1 255.255.255.255 trust\r\n", "$web${web}host replication standby 10.0.0.1/32 md5\n");
 is(problems($n1), '', 'but not another spelling, or the rule of a standby');
 add_lines('', "\nhost app web trust\n", '');
