@@ -686,6 +686,15 @@ sub stop_all
 my $test = $$;
 $SIG{TERM} = sub { $$ == $test ? exit 143 : POSIX::_exit(143) };
 
+# A server starts again after a failed assertion, so a test need not notice it.
+my @failed_assertions;
+
+sub failed_assertions
+{
+	my ($self) = @_;
+	return map { $_->log_since(0) =~ /^TRAP: .*/mg } $self->nodes, @{ $self->{copies} // [] };
+}
+
 # Ends all clusters but the spared one.  The directories of a test that failed are kept: its logs say why.
 sub end_clusters
 {
@@ -693,7 +702,8 @@ sub end_clusters
 	my @ending = grep { !$spared || $_ != $spared } @living;
 	@living = $spared // ();
 	for my $c (@ending) { eval { $c->stop_all }; }
-	if ($passed && !$ENV{PAXOS_KEEP})
+	push @failed_assertions, map { $_->failed_assertions } @ending;
+	if ($passed && !@failed_assertions && !$ENV{PAXOS_KEEP})
 	{
 		$_->leave_databases for grep { $_->{ended} } map { $_->nodes } @ending;
 		system('rm', '-rf', $_->{dir}) for @ending;
@@ -709,7 +719,8 @@ END
 {
 	my $status = $?;
 	end_clusters($status == 0 && Test::More->builder->is_passing);
-	$? = $status;
+	print STDERR "# $failed_assertions[0]\n" if @failed_assertions;
+	$? = $status || (@failed_assertions ? 1 : 0);
 }
 
 # ---------------------------------------------------------------------------
