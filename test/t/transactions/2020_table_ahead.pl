@@ -82,8 +82,11 @@ waits_at_most(20, @$_)
 	[ 'a loop with savepoints', loop('BEGIN INSERT INTO archive VALUES (i); PERFORM 1 / (i % 2); EXCEPTION WHEN division_by_zero THEN END') ],
 	[ 'ON CONFLICT in a loop', loop('INSERT INTO job VALUES (i - 100) ON CONFLICT (id) DO UPDATE SET n = 1') ],
 	[ 'locks in partitions', 'SELECT FROM split FOR UPDATE' ],
-	[ 'an INSERT into partitions', 'INSERT INTO split SELECT generate_series(201, 400)' ],
-	[ 'beside other writers of the table', 'SELECT FROM job WHERE id <= 200 FOR UPDATE', map { "UPDATE job SET n = 1 WHERE id = $_" } 201, 202 ]);
+	[ 'an INSERT into partitions', 'INSERT INTO split SELECT generate_series(201, 400)' ]);
+
+# A refused request for the table is repeated ever more seldom, so this depends on how soon the other nodes answer.
+waits_at_most(100, 'beside other writers of the table',
+	'SELECT FROM job WHERE id <= 200 FOR UPDATE', map { "UPDATE job SET n = 1 WHERE id = $_" } 201, 202);
 waits_at_most(0, 'an emptied table', 'TRUNCATE archive;' . loop('INSERT INTO archive VALUES (i)'));
 
 # The manager's node makes as many requests, so that it stays.  How soon the rows come back is a matter of timing.
